@@ -1,28 +1,15 @@
 using System.Diagnostics.Metrics;
-using System.Net;
-using DEngine.Engine;
 
 namespace DEngine.Hosting.Tests.Engine;
 
 public sealed class EmbeddedTestClusterTests
 {
     [Fact]
-    public async Task A_node_without_the_http_api_names_the_equivalent_method_next_to_a_command()
+    public async Task A_rejected_admin_request_names_the_equivalent_method_next_to_a_command()
     {
-        using RecordingLoggers loggers = new();
-        using PortReservation absent = new(IPAddress.Loopback);
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1, new EngineServices { LoggerFactory = loggers }, options =>
-        {
-            // At the second startup, list a node that is not a member.
-            if (Directory.Exists(Path.Combine(options.Cluster.DbRootDir, "1")))
-                options.Cluster.InitialCluster = [.. options.Cluster.InitialCluster, new() { Id = 2, Address = $"127.0.0.1:{absent.Port}" }];
-        });
+        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1);
         InvalidRequestException rejected = await Assert.ThrowsAsync<InvalidRequestException>(() => cluster[1].TransferLeadershipAsync(7));
-        Assert.Contains("EmbeddedEngine.GetStatusAsync for `dengine cluster`", rejected.Message, StringComparison.Ordinal);
-
-        await cluster.StartNodeAsync(1);
-        await EngineCluster.UntilAsync(() => loggers.LinesOf(EngineLog.EngineCategory)
-            .Any(line => line.Contains("EmbeddedEngine.JoinMemberAsync for `dengine join`", StringComparison.Ordinal)));
+        Assert.Contains("`dengine cluster` (GetStatusAsync)", rejected.Message, StringComparison.Ordinal);
     }
 
     [Fact]

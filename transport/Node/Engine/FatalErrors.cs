@@ -15,7 +15,7 @@ internal sealed class FatalErrors(NodeContext context, EngineStorage storage, Cl
         board.Close();
         if (context.Services.OnFatal is not { } handler)
         {
-            Environment.FailFast($"DEngine node {context.NodeId} stopped because of a fatal error: {context.Advise(error.Message)}", error);
+            Environment.FailFast($"DEngine node {context.NodeId} stopped because of a fatal error: {error.Message}", error);
             return;
         }
 

@@ -218,7 +218,6 @@ internal sealed class NodeBuilder
         return new(_context.NodeId, _loop.Value.Counters, Metrics, () => _board.Current.Leader,
             RejectionByPeer, () => observer.MissingMembers, _network.Value.IsConnected)
         {
-            Advise = _context.Advise,
             ReplaceEmptyAfterSeconds = Options.Cluster.ReplaceEmptyAfterSeconds,
             WhyStalled = () => membersLog.LeaderEvents.WhyStalled,
             ValueWaitNow = () => observer.ValueWait,

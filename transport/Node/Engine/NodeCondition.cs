@@ -32,37 +32,34 @@ internal sealed class NodeCondition(
 
     public Func<ValueWait> ValueWaitNow { get; init; } = static () => ValueWait.None;
 
-    /// <summary>Extends a message with any additional advice that the application needs.</summary>
-    public Func<string, string> Advise { get; init; } = static text => text;
-
     /// <summary>This node's <c>replace_empty_after_secs</c>. The leader's value is the one that applies, but it is usually the same.</summary>
     public int ReplaceEmptyAfterSeconds { get; init; }
 
     private string ReplacementAdvice =>
-        $"stop the node, run `dengine reset` with its configuration, start it, and run `dengine replace {node}`. If no leader can be elected, do not reset "
-        + "anything, and see docs/operating/recovery.md";
+        $"stop the node, run `dengine reset` with its configuration, start it, and run `dengine replace {node}` (ReplaceMemberAsync). "
+        + "If no leader can be elected, do not reset anything, and see docs/operating/recovery.md";
 
     /// <summary>
     /// The reason why all requests except eventual reads are rejected immediately, or null if requests are accepted. Waiting on this node would not help, and
     /// another node may be able to serve them.
     /// </summary>
-    public string? WhyRejected => Advised(DescribeProblem(Health) ?? WitnessProblem);
+    public string? WhyRejected => DescribeProblem(Health) ?? WitnessProblem;
 
     /// <summary>
     /// The reason why requests would be rejected or kept waiting, as far as this node can tell by itself. If it is null, the leader has to be asked.
     /// </summary>
-    public string? WhyNotReady => Advised(Health switch
+    public string? WhyNotReady => Health switch
     {
         { Advice: Advice.AwaitLeader } => Recovering,
         { Advice: Advice.FreeDiskSpace } when Pressure == DiskPressure.Full => DiskFull,
         var health => DescribeProblem(health) ?? (leader() is { } known ? DescribeLeaderConnection(known) ?? WhyStalled() ?? RepairProblem : NoLeader),
-    });
+    };
 
     /// <summary>
     /// The reason why a request has timed out while waiting. A node that is catching up may still respond in time, so its catch-up stage explains a failure,
     /// but never causes one.
     /// </summary>
-    public string? WhyWaiting => WhyNotReady ?? Advised(LagProblem is { } lag && counters.Members.Replacing.Value == node ? $"{Replacing} {lag}" : LagProblem);
+    public string? WhyWaiting => WhyNotReady ?? (LagProblem is { } lag && counters.Members.Replacing.Value == node ? $"{Replacing} {lag}" : LagProblem);
 
     /// <summary>Whether this node has connections to a majority of the voters. They stay open while a peer's event loop is blocked.</summary>
     public bool ReachesMajority => counters.Members.IsQuorum(Reaches);
@@ -83,10 +80,10 @@ internal sealed class NodeCondition(
             + $"Otherwise, if this node's volume can hold one copy of the data, you can also {ReplacementAdvice}.";
 
     /// <summary>The message that explains why there is no data loss to accept on this node.</summary>
-    public string WhyNoLossToAccept => Advise(DescribeDirectoryStatus(counters.Standing) is { } standing
+    public string WhyNoLossToAccept => DescribeDirectoryStatus(counters.Standing) is { } standing
         ? $"There is no data loss to accept on this node, because the cluster does not recognize it as a member. {standing}"
         : "There is no data loss to accept on this node, because it has every entry that it acknowledged. Accept the loss on the nodes that are recovering. "
-            + "This node becomes their leader as soon as a majority can vote.");
+            + "This node becomes their leader as soon as a majority can vote.";
 
     /// <summary>
     /// Returns the message that explains why a request to accept a data loss was rejected: node <paramref name="holder"/> has, or may have, a longer log.
@@ -170,7 +167,7 @@ internal sealed class NodeCondition(
 
     private string MissingMembersAdvice => leader() is null && missing() is { } silent
         ? $" No leader can be elected without node {silent}, which has not responded for a long time. Start it or, if it is permanently lost, see "
-            + "`dengine accept-loss`."
+            + "`dengine accept-loss` (AcceptLossAsync)."
         : "";
 
     private string NoLeader => rejection() is { } rejected ? $"No leader is known. {rejected}"
@@ -180,9 +177,9 @@ internal sealed class NodeCondition(
     private string MajorityLost =>
         "A majority of the voters have lost acknowledged entries, so no leader can be elected yet. Start every node that is down, so that each can send the "
         + "others the entries that it can read. If a node's log reports missing or corrupted files, put back intact copies and restart that node. If a node "
-        + "cannot be brought back, or if all nodes are running and the problem persists, run `dengine accept-loss --endpoints HOST:PORT --yes` against a "
-        + "majority of the voters, one at a time, to continue with the remaining data. Acknowledged writes may then be lost, so first use `--dry-run` and copy "
-        + "the data directories." + MissingMembersAdvice;
+        + "cannot be brought back, or if all nodes are running and the problem persists, run `dengine accept-loss --endpoints HOST:PORT --yes` "
+        + "(AcceptLossAsync) against a majority of the voters, one at a time, to continue with the remaining data. Acknowledged writes may then be lost, so "
+        + "first use `--dry-run` and copy the data directories." + MissingMembersAdvice;
 
     private DiskPressure Pressure => (DiskPressure)counters[NodeNumber.DiskPressure];
 
@@ -215,8 +212,6 @@ internal sealed class NodeCondition(
 
     private uint[] UnreachableVoters(Membership members) => [.. members.Voters.ToArray().Where(voter => !Reaches(voter)).Select(voter => voter.Value)];
 
-    private string? Advised(string? text) => text is null ? null : Advise(text);
-
     private bool Reaches(NodeId other) => other.Value == node || isConnected(other);
 
     private string? DescribeLeaderConnection(LeaderInfo known) =>
@@ -237,13 +232,13 @@ internal sealed class NodeCondition(
         DirectoryStatus.Replaced when ReplaceEmptyAfterSeconds > 0 && counters.Members.History.IsNone =>
             $"The data directory of node {node} is empty, and is not the one that the cluster knows. The leader replaces the member automatically after "
             + $"{ReplaceEmptyAfterSeconds} s (replace_empty_after_secs), and logs what it is waiting for. To replace it immediately, run "
-            + $"`dengine replace {node}`. Both require a leader: if a majority of the data directories is lost, do not reset any other node, and see "
-            + "`dengine recover`",
+            + $"`dengine replace {node}` (ReplaceMemberAsync). Both require a leader: if a majority of the data directories is lost, do not reset any other "
+            + "node, and see `dengine recover`",
         DirectoryStatus.Replaced =>
             $"The data directory of node {node} is not the one that the cluster knows: its disk was wiped or swapped, or it was started with a different "
-            + $"directory. Put the old directory back or, if it is lost, run `dengine replace {node}`. That requires a leader: if a majority of the data "
-            + "directories is lost, do not reset any other node, and see `dengine recover`. To recreate the whole cluster from scratch, stop all of its nodes, "
-            + "and start them with empty data directories",
+            + $"directory. Put the old directory back or, if it is lost, run `dengine replace {node}` (ReplaceMemberAsync). "
+            + "That requires a leader: if a majority of the data directories is lost, do not reset any other node, and see `dengine recover`. "
+            + "To recreate the whole cluster from scratch, stop all of its nodes, and start them with empty data directories",
         DirectoryStatus.OlderImage =>
             $"Node {node} is running on an older image of its data directory, or another process is running on a copy of it: the cluster has seen a later "
             + $"startup of this directory. Stop the copy, and put the newest directory back. If that is lost, {ReplacementAdvice}",
@@ -251,7 +246,7 @@ internal sealed class NodeCondition(
             $"Node {node} has entries that the cluster discarded when a data loss was accepted. Keep a copy of its data directory, then {ReplacementAdvice}",
         DirectoryStatus.Removed =>
             $"Node {node} is not a member: it was removed, or it never joined. Use another node, or add this one with "
-            + $"`dengine join {node} --address HOST:PORT`.",
+            + $"`dengine join {node} --address HOST:PORT` (JoinMemberAsync).",
         DirectoryStatus.OtherCluster =>
             $"Node {node} has formed a cluster of its own, but nodes that list it as a peer belong to a different cluster. If this node has the correct data, "
             + $"reset those nodes. Otherwise, keep a copy of its data directory, list those nodes in its initial_cluster, {ReplacementAdvice}",

@@ -1,5 +1,4 @@
 using DEngine.Configuration;
-using DEngine.Engine.Texts;
 using DEngine.Threads;
 using Microsoft.Extensions.Logging;
 
@@ -18,7 +17,4 @@ internal sealed record NodeContext(DEngineOptions Options, EngineServices Servic
     public EngineMetrics Metrics { get; } = new(Options.Cluster.NodeId);
 
     public string DataDirectory => EngineStorage.DirectoryOf(Options);
-
-    /// <summary>If the CLI cannot reach this node, extends a message that names a <c>dengine</c> command with the equivalent method.</summary>
-    public string Advise(string message) => Services.HttpConnections is null ? CommandAdvice.AddTo(message) : message;
 }

@@ -5,7 +5,6 @@ using DEngine.Configuration.Loading;
 using DEngine.Configuration.Schema;
 using DEngine.Connection;
 using DEngine.Directories;
-using DEngine.Engine.Texts;
 using DEngine.Network;
 using DEngine.Network.Limits;
 using DEngine.Platform;
@@ -74,7 +73,6 @@ internal static class NodeOpener
                 Progress = http.Progress,
                 OnOpened = http.Attach,
             };
-        if (services is { HttpConnections: null, LoggerFactory: { } loggers }) services = services with { LoggerFactory = CommandAdvice.AddTo(loggers) };
         NodeParts parts;
         try
         {

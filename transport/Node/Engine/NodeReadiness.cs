@@ -21,7 +21,7 @@ internal sealed class NodeReadiness(
     public string? KnownProblem => condition.WhyWaiting ?? condition.WhyNoVote ?? WhyHalted;
 
     /// <summary>The reason why a state machine keeps this node from being ready, although its store may serve requests, or null if none does.</summary>
-    private string? WhyHalted => observer.LoneHalt is { } halt ? context.Advise($"{halt.Describe()} {service.Loop.Counters.LoneRepair}".TrimEnd()) : null;
+    private string? WhyHalted => observer.LoneHalt is { } halt ? $"{halt.Describe()} {service.Loop.Counters.LoneRepair}".TrimEnd() : null;
 
     /// <inheritdoc cref="EmbeddedEngine.GetReadinessAsync"/>
     public async Task<Readiness> GetReadinessAsync(CancellationToken cancellationToken)

@@ -51,7 +51,7 @@ internal sealed class MembershipAdmin(
         bool hasFoundNoLeader = adminResponse.Status is AdminStatus.NoLeader or AdminStatus.Confirming or AdminStatus.Expired;
         string reason = hasFoundNoLeader && view.Standing != EngineStatus.MemberStanding && service.Errors.Rejection() is { } outside
             ? $"{outside.Message.TrimEnd('.')}."
-            : context.Advise(AdminRequestText.Of(request, adminResponse));
+            : AdminRequestText.Of(request, adminResponse);
         if (mayHaveActed)
             throw new UnknownOutcomeException($"The outcome is unknown: the operation may have taken effect, or still may. Retry it. Last response: {reason}");
         if (by is not null && adminResponse.Status is AdminStatus.Unauthenticated or AdminStatus.Denied)
@@ -79,7 +79,7 @@ internal sealed class MembershipAdmin(
                     .ConfigureAwait(false);
                 if (step.Reason == ReplacementReason.NotLeader && !isFirst)
                     throw new NoLeaderException(ReplacementText.NotLeaderAnyMore(context.NodeId, node), view.Leader);
-                if (step.Stage == ReplacementStage.Refused) throw new InvalidRequestException(context.Advise(ReplacementText.Of(step, context.NodeId, node)));
+                if (step.Stage == ReplacementStage.Refused) throw new InvalidRequestException(ReplacementText.Of(step, context.NodeId, node));
                 if (step.Stage == ReplacementStage.Waits && context.Clock.Now >= deadline) throw GiveUp(replacement, step, node, voters);
             }
         }

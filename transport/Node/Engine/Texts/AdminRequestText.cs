@@ -8,6 +8,7 @@ namespace DEngine.Engine.Texts;
 internal static class AdminRequestText
 {
     private const string Recover = "If a majority of the voters is permanently lost, see `dengine recover`.";
+    private const string Status = "`dengine cluster` (GetStatusAsync)";
 
     public static string Of(AdminRequest request, in AdminResponse response)
     {
@@ -25,33 +26,33 @@ internal static class AdminRequestText
             AdminStatus.NotHeard when response.Address is { } address =>
                 $"Node {node} does not respond to the leader at {address}: start it at that address, with the same cluster_id, and with a data directory that "
                 + "is empty or belongs to this cluster.",
-            AdminStatus.NotHeard when request.Kind == AdminRequestKind.Join =>
-                $"Node {node} does not respond to the leader: start it, and specify its address.",
+            AdminStatus.NotHeard when request.Kind == AdminRequestKind.Join => $"Node {node} does not respond to the leader: start it, and specify its address.",
             AdminStatus.NotHeard =>
-                $"Node {node} does not respond to the leader, or does not count toward the quorum: start it if it is down, and see `dengine cluster`.",
+                $"Node {node} does not respond to the leader, or does not count toward the quorum: start it if it is down, and see {Status}.",
             AdminStatus.NotCaughtUp when request.Kind == AdminRequestKind.Transfer =>
-                $"Node {node} cannot become the leader, because it does not count toward the quorum; `dengine cluster` shows why. If it has lost its data "
-                + $"directory, run `dengine replace {node}` first.",
-            AdminStatus.NotCaughtUp => $"Node {node} has not caught up; `dengine cluster` shows its lag.",
+                $"Node {node} cannot become the leader, because it does not count toward the quorum; {Status} shows why. If it has lost its data "
+                + $"directory, run `dengine replace {node}` (ReplaceMemberAsync) first.",
+            AdminStatus.NotCaughtUp => $"Node {node} has not caught up; {Status} shows its lag.",
             AdminStatus.NoQuorum =>
                 "The change would lose the quorum, because no majority of the remaining voters responds: "
                 + $"first start or remove the voters that are down. {Recover}",
-            AdminStatus.NotMember or AdminStatus.NotJoined => $"Node {node} is not a member; `dengine cluster` lists the members.",
+            AdminStatus.NotMember or AdminStatus.NotJoined => $"Node {node} is not a member; {Status} lists the members.",
             AdminStatus.NotVoter => $"Node {node} is a learner, and cannot become the leader: specify a voter.",
             AdminStatus.ReadOnly =>
-                $"Node {node} is a read-only learner. To make it a voter, remove it, start it with status = 0, and run `dengine join {node}`.",
+                $"Node {node} is a read-only learner. To make it a voter, remove it, start it with status = 0, and run `dengine join {node}` "
+                + "(JoinMemberAsync).",
             AdminStatus.LastVoter when request.Kind == AdminRequestKind.StepDown =>
                 "There is no other node to transfer leadership to: the leader is the only voter with data. Add and promote another node first.",
             AdminStatus.LastVoter => "Too few voters with data would be left: add and promote another one first.",
             AdminStatus.Witness => $"Node {node} is a witness, and cannot become the leader: specify a voter with data.",
             AdminStatus.NumberTaken =>
                 $"Node {node} is already a member, at {response.Address ?? "the address in initial_cluster"}. A new node needs a unique node_id. If the member "
-                + $"has moved with its data, stop it at the old address, start it at the new one, and run `dengine join {node} --address HOST:PORT`. If it has "
-                + $"lost its data, run `dengine replace {node}`.",
+                + $"has moved with its data, stop it at the old address, start it at the new one, and run `dengine join {node} --address HOST:PORT` "
+                + $"(JoinMemberAsync). If it has lost its data, run `dengine replace {node}` (ReplaceMemberAsync).",
             AdminStatus.AddressTaken => $"{response.Address} is the address of node {node}. Use another one, or move or remove that node first.",
             AdminStatus.OtherAddress =>
                 $"The initial_cluster of node {node} gives it the address {response.Address}, not {request.Address}: correct one of the two.",
-            AdminStatus.WasRemoved => $"Node {node} has been removed, and cannot rejoin until an operator runs `dengine join {node}`.",
+            AdminStatus.WasRemoved => $"Node {node} has been removed, and cannot rejoin until an operator runs `dengine join {node}` (JoinMemberAsync).",
             AdminStatus.Outdated => Outdated(node, response.Level),
             AdminStatus.Unchecked =>
                 $"Node {node} cannot verify credentials, because it is a witness, is not a member, or has not caught up. Authentication is enabled, so send "

@@ -24,8 +24,8 @@ internal static class ReplacementText
         ReplacementReason.NotLeader => $"Node {self} is not the leader. Send the request to the leader.",
         ReplacementReason.IsLeader => $"Node {node} is the leader, so there is nothing to replace. {MayBeDone}",
         ReplacementReason.Unknown => $"There is no node {node} in initial_cluster, or among the members.",
-        ReplacementReason.NeverMember => $"Node {node} has never been a member. Run `dengine join {node}` to add it. {NewMachine}",
-        ReplacementReason.WasRemoved => $"Node {node} has been removed. Run `dengine join {node}` to add it again.",
+        ReplacementReason.NeverMember => $"Node {node} has never been a member. Run `dengine join {node}` (JoinMemberAsync) to add it. {NewMachine}",
+        ReplacementReason.WasRemoved => $"Node {node} has been removed. Run `dengine join {node}` (JoinMemberAsync) to add it again.",
         ReplacementReason.Outdated => AdminRequestText.Outdated(node, rejected.Level),
         ReplacementReason.NotReplaced => $"Node {node} is already a voter on its current data directory, so there is nothing to replace. {MayBeDone}",
         ReplacementReason.WrongDirectory =>
