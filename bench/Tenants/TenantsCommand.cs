@@ -30,8 +30,8 @@ internal static class TenantsCommand
 
     private static readonly string[][] AdminCommands =
     [
-        ["quota", "set", "--user", Flood.User, "--requests-per-second", "200", "--leases", "1000"],
-        ["quota", "set", "--prefix", $"{Flood.User}/", "--bytes", "1MB"],
+        ["quota", "set", "user", Flood.User, "--requests-per-second", "200", "--leases", "1000"],
+        ["quota", "set", "prefix", $"{Flood.User}/", "--bytes", "1MB"],
         ["lease", "revoke", "--owner", Flood.User],
     ];
 

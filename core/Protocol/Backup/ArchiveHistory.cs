@@ -14,7 +14,7 @@ namespace DEngine.Protocol.Archive;
 /// </param>
 internal readonly record struct ArchiveHistory(ulong Root, ulong Branch, uint Number)
 {
-    /// <summary>The ID that the <c>--history</c> option accepts.</summary>
+    /// <summary>The ID that the <c>--lineage</c> option accepts.</summary>
     public string Id => Number.ToString("x8", CultureInfo.InvariantCulture);
 
     public string Folder => string.Create(CultureInfo.InvariantCulture, $"{PrefixOf(Root)}{Branch:x16}-{Id}");

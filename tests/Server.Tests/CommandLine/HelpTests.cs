@@ -49,12 +49,10 @@ public sealed class HelpTests
     }
 
     [Fact]
-    public async Task Help_hides_older_spellings_and_the_commands_that_only_the_Helm_chart_uses()
+    public async Task Help_hides_the_commands_that_only_the_Helm_chart_uses()
     {
         List<Row> rows = await RowsAsync();
-        Assert.DoesNotContain(rows, row => row.Label.Contains("--history", StringComparison.Ordinal) || row.Name is "rollout" or "provision-certs");
-        Assert.DoesNotContain(rows, row => row.Command.StartsWith("quota", StringComparison.Ordinal) && row.Name is "--prefix" or "delete");
-        Assert.DoesNotContain(rows, row => row.Label.Split(", ").Count(name => name.StartsWith("--", StringComparison.Ordinal)) > 1);
+        Assert.DoesNotContain(rows, row => row.Name is "rollout" or "provision-certs");
         Assert.Contains("STATEFULSET", await HelpAsync("rollout"), StringComparison.Ordinal);
     }
 

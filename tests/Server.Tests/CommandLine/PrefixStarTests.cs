@@ -9,7 +9,6 @@ public sealed class PrefixStarTests(SecuredNode node) : IClassFixture<SecuredNod
 
     [Theory]
     [InlineData("quota set prefix shop/* --keys 2", 0)]
-    [InlineData("quota set --prefix shop/* --keys 2", 0)]
     [InlineData("role grant-permission app read shop/* --prefix", 0)]
     [InlineData("role grant-permission app read shop/*", 0)]
     [InlineData("scan shop/*", 0)]
@@ -31,7 +30,6 @@ public sealed class PrefixStarTests(SecuredNode node) : IClassFixture<SecuredNod
     [InlineData("scan")]
     [InlineData("put stars/* *")]
     [InlineData("quota remove prefix none/*")]
-    [InlineData("quota delete --prefix none/*")]
     public async Task A_plain_prefix_a_put_and_removing_a_quota_get_no_warning(string command) =>
         Assert.DoesNotContain(Warning, (await RunAsync(command)).Error, StringComparison.Ordinal);
 

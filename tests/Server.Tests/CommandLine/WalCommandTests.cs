@@ -39,7 +39,6 @@ public sealed class WalCommandTests : IDisposable
     {
         using (var disk = new RealDisk(_directory.FullName)) Write(disk).Dispose();
         Session late = await Session.Run("wal", "inspect", _directory.FullName, "--from-index", "5");
-        Assert.Equal(late, await Session.Run("wal", "inspect", _directory.FullName, "--from", "5"));
         Assert.DoesNotContain("greeting", late.Out, StringComparison.Ordinal);
         Assert.Contains("3:5", late.Out, StringComparison.Ordinal);
         Session summary = await Session.Run("wal", "inspect", _directory.FullName, "--summary");

@@ -18,19 +18,19 @@ public sealed class QuotaFrontEndTests(SecuredNode node) : IClassFixture<Secured
         await AddUserAsync("ada");
         await node.Engine.Client.PutAsync("ada/k", "value");
 
-        Assert.Equal("user 'ada'\t0 of 3 leases", (await RunAsync($"quota set --user ada --leases 3 {Root}")).Out.Trim());
-        Assert.Equal(2, (await RunAsync($"quota set {Root} --user ada --requests-per-second 100")).Out.Trim().Split('\n').Length);
-        Assert.Equal("", (await RunAsync($"quota set --prefix ada/ --bytes 1.5KiB --keys 7 {Root}")).Error);
+        Assert.Equal("user 'ada'\t0 of 3 leases", (await RunAsync($"quota set user ada --leases 3 {Root}")).Out.Trim());
+        Assert.Equal(2, (await RunAsync($"quota set {Root} user ada --requests-per-second 100")).Out.Trim().Split('\n').Length);
+        Assert.Equal("", (await RunAsync($"quota set prefix ada/ --bytes 1.5KiB --keys 7 {Root}")).Error);
         Assert.Contains("prefix 'ada/'\t10 of 1536 bytes|prefix 'ada/'\t1 of 7 keys|",
             (await RunAsync($"quota list {Root}")).Out.ReplaceLineEndings("|"), StringComparison.Ordinal);
         string metrics = await node.Http.GetStringAsync(new Uri("/metrics", UriKind.Relative));
         Assert.Contains("dengine_quota_used{node_id=\"1\",prefix=\"ada/\",resource=\"bytes\"} 10\n", metrics, StringComparison.Ordinal);
         Assert.Contains("dengine_quota_limit{node_id=\"1\",resource=\"leases\",user=\"ada\"} 3\n", metrics, StringComparison.Ordinal);
 
-        Assert.Equal(2, (await RunAsync("quota delete --user ada --user ada:secret:ada")).ExitCode);
-        Assert.Contains("Authentication is required", (await RunAsync("quota delete --user ada")).Error, StringComparison.Ordinal);
-        Assert.Equal(0, (await RunAsync("quota delete --user ada", userVariable: "root:secret:root")).ExitCode);
-        Assert.Equal(1, (await RunAsync($"quota delete --user ada {Root}")).ExitCode);
+        Assert.Equal(2, (await RunAsync("quota remove user ada --user ada:secret:ada")).ExitCode);
+        Assert.Contains("Authentication is required", (await RunAsync("quota remove user ada")).Error, StringComparison.Ordinal);
+        Assert.Equal(0, (await RunAsync("quota remove user ada", userVariable: "root:secret:root")).ExitCode);
+        Assert.Equal(1, (await RunAsync($"quota remove user ada {Root}")).ExitCode);
     }
 
     [Fact]
@@ -50,14 +50,11 @@ public sealed class QuotaFrontEndTests(SecuredNode node) : IClassFixture<Secured
     [InlineData("quota set --leases 1", "specify the quota")]
     [InlineData("quota set app --leases 1", "'dengine quota set user NAME'")]
     [InlineData("quota remove prefix", "'dengine quota remove prefix PREFIX'")]
-    [InlineData("quota set user app --prefix p --keys 1", "one user or one prefix")]
-    [InlineData("quota set prefix p --user app --keys 1", "one user or one prefix")]
-    [InlineData("quota set --user app", "The quota has no limit")]
-    [InlineData("quota set --user app --keys 1", "apply only to a prefix")]
-    [InlineData("quota set --prefix p --leases 1", "apply only to a user")]
-    [InlineData("quota set --prefix p --user app --keys 1", "one user or one prefix")]
-    [InlineData("quota set --prefix p --bytes 2XB", "a number of bytes")]
-    [InlineData("quota set --user nobody --leases 1", "There is no user")]
+    [InlineData("quota set user app", "The quota has no limit")]
+    [InlineData("quota set user app --keys 1", "apply only to a prefix")]
+    [InlineData("quota set prefix p --leases 1", "apply only to a user")]
+    [InlineData("quota set prefix p --bytes 2XB", "a number of bytes")]
+    [InlineData("quota set user nobody --leases 1", "There is no user")]
     [InlineData("lease revoke --owner app --ownerless", "exactly one of a lease ID")]
     [InlineData("lease revoke", "exactly one of a lease ID")]
     [InlineData("lease revoke 7 --owner app", "exactly one of a lease ID")]
@@ -85,7 +82,7 @@ public sealed class QuotaFrontEndTests(SecuredNode node) : IClassFixture<Secured
     {
         const string Named = "would exceed its quota of 0 keys";
         string token = await AddUserAsync("full"), put = $"{{'key':'{JsonCalls.Base64("full/k")}'}}";
-        await RunAsync($"quota set --prefix full/ --keys 0 {Root}");
+        await RunAsync($"quota set prefix full/ --keys 0 {Root}");
         await using DEngineClient native = Connect("full", TimeSpan.FromMinutes(1));
 
         foreach (IKeyValueClient client in (IKeyValueClient[])[node.Engine.Client, native])
@@ -104,7 +101,7 @@ public sealed class QuotaFrontEndTests(SecuredNode node) : IClassFixture<Secured
     {
         const string Named = "has reached its quota of 1 requests per second";
         string token = await AddUserAsync("fast"), key = $"{{'key':'{JsonCalls.Base64("fast/k")}'}}";
-        await RunAsync($"quota set --user fast --requests-per-second 1 {Root}");
+        await RunAsync($"quota set user fast --requests-per-second 1 {Root}");
         await using DEngineClient native = Connect("fast", TimeSpan.FromSeconds(1));
 
         await Task.WhenAll(
@@ -209,7 +206,7 @@ public sealed class QuotaFrontEndTests(SecuredNode node) : IClassFixture<Secured
     private async Task<Caller> LimitedAsync(string name)
     {
         string token = await AddUserAsync(name);
-        await RunAsync($"quota set --user {name} --requests-per-second 1 {Root}");
+        await RunAsync($"quota set user {name} --requests-per-second 1 {Root}");
         return Caller.From("test", token);
     }
 

@@ -110,11 +110,11 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
 
                 await writer.WaitForMoreWritesAsync();
                 await UntilListedAsync(archive, writer.Last.Revision);
-                foreach ((string[] option, string state) in _points) Assert.Equal(state, await RestoreAsync(location, [.. option, "--key", keys]));
+                foreach ((string[] option, string state) in _points) Assert.Equal(state, await RestoreAsync(location, [.. option, "--archive-key", keys]));
             }
 
             Assert.Equal(5, _points.DistinctBy(static point => point.State).Count());
-            Session verified = await Session.Run("backup", "verify", "--from", location, "--key", keys);
+            Session verified = await Session.Run("backup", "verify", "--from", location, "--archive-key", keys);
             Assert.Equal((0, ""), (verified.ExitCode, verified.Error));
             Session keyless = await Session.Run("backup", "verify", "--from", location);
             Assert.Equal(1, keyless.ExitCode);

@@ -55,14 +55,14 @@ spec:
             - --config=$(CONFIG_PATH)
             {{- with .Values.restore }}
             - {{ .file | default (print "--from=" .from) | quote }}
-            {{- range $option, $value := dict "revision" (int64 .revision) "at" .at "history" .history "bump-revision" (int64 .bumpRevision) }}
+            {{- range $option, $value := dict "revision" (int64 .revision) "at" .at "lineage" .history "bump-revision" (int64 .bumpRevision) }}
             {{- if $value }}
             - {{ printf "--%s=%v" $option $value | quote }}
             {{- end }}
             {{- end }}
             {{- end }}
             {{- if and .Values.restore.from .Values.archive.keySecret }}
-            - --key=/etc/dengine-archive/archive.key
+            - --archive-key=/etc/dengine-archive/archive.key
             {{- end }}
           {{- include "dengine.container" . | nindent 10 }}
       {{- end }}

@@ -33,10 +33,8 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
         Directory.Delete(_work, recursive: true);
     }
 
-    [Theory]
-    [InlineData("--archive-key")]
-    [InlineData("--key")]
-    public async Task Every_command_reads_the_archive_with_its_key_and_names_a_key_that_is_missing_or_wrong(string option)
+    [Fact]
+    public async Task Every_command_reads_the_archive_with_its_key_and_names_a_key_that_is_missing_or_wrong()
     {
         await StartAsync(Keys);
         long revision = await PutAsync(Secret);
@@ -51,17 +49,17 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
         ];
         foreach (string[] command in commands)
         {
-            foreach (string[] wrong in (string[][])[[], [option, PathOf("other.key")]])
+            foreach (string[] wrong in (string[][])[[], ["--archive-key", PathOf("other.key")]])
             {
                 Session rejected = await RunAsync([.. command, .. wrong]);
                 Assert.NotEqual(0, rejected.ExitCode);
                 Assert.Contains($"is encrypted with the key {key.Id}", command[1] == "verify" ? rejected.Out : rejected.Error, StringComparison.Ordinal);
             }
 
-            Session pasted = await RunAsync([.. command, option, key.ToLine()]);
+            Session pasted = await RunAsync([.. command, "--archive-key", key.ToLine()]);
             Assert.Contains("instead of the path of a key file", pasted.Error, StringComparison.Ordinal);
             Assert.DoesNotContain(key.ToLine()[^32..], $"{pasted}", StringComparison.Ordinal);
-            Session done = await RunAsync([.. command, option, Keys]);
+            Session done = await RunAsync([.. command, "--archive-key", Keys]);
             Assert.True(done.ExitCode == 0, $"{done}");
             Assert.DoesNotContain("not encrypted", done.Error, StringComparison.Ordinal);
             if (command[1] == "restore") Assert.Contains(" --archive-key ", done.Out, StringComparison.Ordinal);
@@ -85,15 +83,15 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
 
         long newFull = ArchivedFiles.Where(static file => file.EndsWith(".snap", StringComparison.Ordinal))
             .Max(static file => long.Parse(Path.GetFileName(file).Split('-')[0], CultureInfo.InvariantCulture));
-        Assert.Matches($@" to +{newFull - 1}  CANNOT BE RESTORED\. The key {lost} ", (await RunAsync("backup", "list", "--key", keys)).Out);
+        Assert.Matches($@" to +{newFull - 1}  CANNOT BE RESTORED\. The key {lost} ", (await RunAsync("backup", "list", "--archive-key", keys)).Out);
         Assert.DoesNotContain("CANNOT", (await RunAsync("backup", "list")).Out, StringComparison.Ordinal);
-        Session verified = await RunAsync("backup", "verify", "--key", keys);
+        Session verified = await RunAsync("backup", "verify", "--archive-key", keys);
         Assert.Equal(1, verified.ExitCode);
         Assert.Contains("read 1 full backup", verified.Out, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task With_a_certificate_the_key_option_takes_its_private_key_and_the_archive_key_file_in_any_order()
+    public async Task The_private_key_of_a_certificate_is_not_taken_for_the_archive_key()
     {
         await StartAsync(Keys);
         await PutAsync(Secret);
@@ -101,8 +99,6 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
         string[] save = ["snapshot", "save", PathOf("saved"), "--force", "--cert", PathOf("certs/client.pem")], tls = ["--key", PathOf("certs/client-key.pem")];
         Assert.Contains("no key file was specified", (await RunAsync([.. save, .. tls])).Error, StringComparison.Ordinal);
         Assert.Equal(0, (await RunAsync([.. save, .. tls, "--archive-key", Keys])).ExitCode);
-        Assert.Equal(0, (await RunAsync([.. save, .. tls, "--key", Keys])).ExitCode);
-        Assert.Equal(0, (await RunAsync([.. save, "--key", Keys, .. tls])).ExitCode);
     }
 
     [Fact]
@@ -120,7 +116,7 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
 
         foreach ((int keys, long revision) in revisions.Index())
         {
-            string[] restore = ["snapshot", "restore", "--key", Keys, "--revision", $"{revision}", "--data-dir", PathOf($"new{keys}/1")];
+            string[] restore = ["snapshot", "restore", "--archive-key", Keys, "--revision", $"{revision}", "--data-dir", PathOf($"new{keys}/1")];
             Session restored = await RunAsync(restore);
             if (keys == 0)
             {
@@ -134,9 +130,9 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
             Assert.Equal($"with {keys} keys", (await engine.Client.GetAsync("key"))?.ValueText);
         }
 
-        Assert.Contains("The files are not encrypted", (await RunAsync("backup", "list", "--key", Keys)).Out, StringComparison.Ordinal);
-        Assert.Equal(1, (await RunAsync("backup", "verify", "--key", Keys)).ExitCode);
-        Assert.Equal(0, (await RunAsync("backup", "verify", "--key", Keys, "--allow-unencrypted")).ExitCode);
+        Assert.Contains("The files are not encrypted", (await RunAsync("backup", "list", "--archive-key", Keys)).Out, StringComparison.Ordinal);
+        Assert.Equal(1, (await RunAsync("backup", "verify", "--archive-key", Keys)).ExitCode);
+        Assert.Equal(0, (await RunAsync("backup", "verify", "--archive-key", Keys, "--allow-unencrypted")).ExitCode);
         await File.WriteAllLinesAsync(PathOf("old.key"), [KeyFile.Read(Keys).Keys[0].ToLine()]);
         using BackupArchive archive = new(Archive) { EncryptionKeyPath = PathOf("old.key") };
         IOException rejection = await Assert.ThrowsAnyAsync<IOException>(() => archive.SaveAsync(Stream.Null));

@@ -10,12 +10,6 @@ namespace DEngine.Server.CommandLine.Access;
 /// <param name="description">The option's help text, which says what the user is for.</param>
 internal sealed class CredentialArguments(Terminal terminal, string prefix = "DENGINE", string description = "Authenticate as this user")
 {
-    /// <summary>
-    /// The value of <see cref="User"/> when a command uses that option for its own purpose. The parser does not allow null, and no argument can contain this
-    /// value.
-    /// </summary>
-    public const string NoCredentials = "\0";
-
     public Option<string> User { get; } = new("--user")
     {
         Description = $"{description}. Default: {prefix}_USER. If the password is omitted, it is read from {prefix}_PASSWORD or prompted for",
@@ -43,7 +37,7 @@ internal sealed class CredentialArguments(Terminal terminal, string prefix = "DE
     public UserCredentials? Read(ParseResult parsed)
     {
         string? file = parsed.GetValue(PasswordFile);
-        if ((parsed.GetValue(User) is { } named and not NoCredentials ? named : Variable("USER")) is not { } text)
+        if ((parsed.GetValue(User) ?? Variable("USER")) is not { } text)
             return file is null ? null : throw new CommandFailedException(ExitCode.UsageError, "--password-file: specify the user with --user");
         string[] parts = text.Split(':', 2);
         if (parts[0].Length == 0) throw new CommandFailedException(ExitCode.UsageError, "--user: the name is empty; specify NAME or NAME:PASSWORD");

@@ -8,10 +8,8 @@ namespace DEngine.Server.CommandLine.Certificates;
 /// <summary>The TLS options of every command that talks to a cluster, named as curl and etcdctl name them.</summary>
 internal sealed class TlsArguments(Terminal terminal)
 {
-    private const string CertificateName = "--cert";
-
     private readonly Option<string> _authority = Define("--cacert", "Use TLS, and trust the CA certificates in this PEM file");
-    private readonly Option<string> _certificate = Define(CertificateName, "Use TLS, and present this client certificate (PEM or PFX)");
+    private readonly Option<string> _certificate = Define("--cert", "Use TLS, and present this client certificate (PEM or PFX)");
     private readonly Option<string> _key = Define("--key", "The private key of --cert");
     private readonly Option<string> _password = Define("--key-password-file",
         $"A file that contains the password for --key or for a PFX file, instead of {KeyPassword.Variable}");
@@ -21,10 +19,6 @@ internal sealed class TlsArguments(Terminal terminal)
     /// <summary>The certificates, or null for clear text. It is set when the command has been validated.</summary>
     public TlsCertificates? Certificates { get; private set; }
 
-    /// <summary>Returns whether a command accepts a certificate, and has been given one.</summary>
-    public static bool HasCertificate(CommandResult command, Terminal terminal) => command.Command.Options.Any(static option => option.Name == CertificateName)
-        && (command.GetResult(CertificateName) is not null || !string.IsNullOrEmpty(terminal.Variable(VariableOf(CertificateName))));
-
     /// <param name="command">The command to add the options to.</param>
     /// <param name="endpointsOf">Returns the command's endpoints, because an https endpoint also enables TLS.</param>
     public void AddTo(Command command, Func<CommandResult, string> endpointsOf)
@@ -32,13 +26,12 @@ internal sealed class TlsArguments(Terminal terminal)
         command.Add(_secret.File);
         command.Add(_authority);
         command.Add(_certificate);
-        KeyOption.AddTo(command, _key, terminal);
+        command.Add(_key);
+        KeyOption.AddTo(command);
         command.Add(_password);
         command.Validators.Add(result =>
         {
-            string? givenKey = KeyOption.Read(result, terminal).OfTls;
-            (string? authority, string? certificate, string? key) =
-                (PathOf(result, _authority), PathOf(result, _certificate), givenKey ?? ValueOfVariable(_key));
+            (string? authority, string? certificate, string? key) = (PathOf(result, _authority), PathOf(result, _certificate), PathOf(result, _key));
             string? password = certificate is null ? null : PathOf(result, _password);
 
             // An option takes precedence over the environment. Within the environment, certificate files take precedence over the secret.

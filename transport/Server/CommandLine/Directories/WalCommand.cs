@@ -11,7 +11,7 @@ namespace DEngine.Server.CommandLine.Directories;
 internal sealed class WalCommand(Terminal terminal)
 {
     private readonly Argument<string> _directory = new("DIR") { Description = "A node's data directory, such as db/1" };
-    private readonly Option<long> _from = new("--from-index", "--from")
+    private readonly Option<long> _from = new("--from-index")
     {
         Description = "Omit entries with a lower index",
         HelpName = "INDEX",

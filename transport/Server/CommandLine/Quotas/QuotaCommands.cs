@@ -76,8 +76,7 @@ internal static class QuotaCommands
 
     private sealed class Remove(Terminal terminal) : SingleQuotaCommand(terminal)
     {
-        protected override Command Define() =>
-            new("remove", "Remove all limits of a user or a prefix; exit code 1 when it had none") { Aliases = { "delete" } };
+        protected override Command Define() => new("remove", "Remove all limits of a user or a prefix; exit code 1 when it had none");
 
         protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
             cluster.PostAsync("/quota/delete", Body(Subject.Of(parsed)), cancellationToken);

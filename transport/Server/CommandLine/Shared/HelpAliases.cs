@@ -19,16 +19,11 @@ internal static class HelpAliases
     }
 
     /// <summary>
-    /// Hides aliases, so that help shows only one name for each command and option, and an option's short form. The other spellings exist only to keep scripts
-    /// working. The library cannot hide an alias, so they are removed between parsing and printing.
+    /// Hides the aliases of commands, so that help shows only one name for each. The library cannot hide an alias, so they are removed between parsing and
+    /// printing.
     /// </summary>
     public static void HideOtherSpellings(Command command)
     {
         foreach (Command subcommand in command.Subcommands) subcommand.Aliases.Clear();
-        foreach (Option option in command.Options)
-        {
-            foreach (string alias in option.Aliases.Where(static alias => alias.StartsWith("--", StringComparison.Ordinal)).ToArray())
-                _ = option.Aliases.Remove(alias);
-        }
     }
 }

@@ -54,19 +54,6 @@ internal sealed class KeyFile
         return new KeyFile(fullPath, keys);
     });
 
-    /// <summary>Returns whether a path is a regular file that contains a key, even if the rest of the file is invalid. A pipe is not read.</summary>
-    public static bool IsKeyFile(string path)
-    {
-        try
-        {
-            return TargetOf(path) is FileInfo { Exists: true, Length: > 0 and <= BytesMax } && ArchiveKey.ContainsKey(File.ReadAllText(path));
-        }
-        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)
-        {
-            return false;
-        }
-    }
-
     private static FileSystemInfo TargetOf(string path) => File.ResolveLinkTarget(path, returnFinalTarget: true) ?? new FileInfo(path);
 
     private static KeyFile Use(string path, Func<string, KeyFile> work)

@@ -16,7 +16,7 @@ internal static class ArchiveFactory
             return new BackupArchive(parsed.GetValue<string>("--from")!, new EngineServices().WithS3())
             {
                 ScratchDirectory = scratchDirectory,
-                EncryptionKeyPath = task.KeyFileOf(parsed),
+                EncryptionKeyPath = KeyOption.Read(parsed),
                 AllowUnencrypted = UnencryptedOption.IsSet(parsed),
                 OnWarning = task.Warn,
             }.WithCancellation(task.Interrupted);

@@ -21,7 +21,7 @@ internal sealed class ArchivePointOptions
         new("--from") { Description = "The archive location, as set in backup.to: a directory, or s3://BUCKET/PREFIX", HelpName = "ARCHIVE" };
 
     public static Option<string?> MakeHistory(string description = "With --from: the lineage to use, if the restore point exists in more than one") =>
-        new("--lineage", "--history") { Description = description, HelpName = "ID" };
+        new("--lineage") { Description = description, HelpName = "ID" };
 
     public void AddTo(Command command)
     {

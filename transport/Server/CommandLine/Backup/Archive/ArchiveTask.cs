@@ -1,4 +1,3 @@
-using System.CommandLine;
 using DEngine.Server.CommandLine.Import;
 using DEngine.Server.Running;
 
@@ -32,9 +31,6 @@ internal sealed class ArchiveTask : IProgress<double>, IDisposable
     }
 
     public CancellationToken Interrupted { get; }
-
-    /// <summary>Returns the archive's key file, as specified by <c>--archive-key</c>, or null if none is specified.</summary>
-    public string? KeyFileOf(ParseResult parsed) => KeyOption.Read(parsed.CommandResult, _terminal).OfArchive;
 
     /// <summary>Starts a new progress bar for subsequent reports. It appears with the first report after the delay.</summary>
     public void BeginBar(string title, long delayMs = 0)

@@ -159,7 +159,7 @@ internal sealed class RevertCommand(Terminal terminal)
     private RevertReport ReportOf(ParseResult parsed, RevertPlan plan)
     {
         string revert = $"dengine revert {(parsed.GetValue(_prefix) is { } prefix ? $"--prefix {ScreenText.Quote(prefix)}" : "--all")}";
-        string key = KeyOption.Read(parsed.CommandResult, terminal).OfArchive is { } keyFile
+        string key = KeyOption.Read(parsed) is { } keyFile
             ? $" --archive-key {ScreenText.Quote(keyFile)}{UnencryptedOption.Repeat(parsed)}"
             : "";
         string source = parsed.GetValue(_from) is { } location ? $" --from {ScreenText.Quote(location)}{key} --lineage {plan.ArchiveHistory}" : "";
