@@ -154,6 +154,16 @@ public sealed class ConfigurationErrorTests : IDisposable
         Assert.Equal(["n1.toml:1: syntax: "], _place.Errors("[?]\nnode_id = 1").Select(UpToFound));
 
     [Fact]
+    public void A_missing_key_file_is_blamed_on_its_setting_even_if_its_path_begins_with_that_of_the_certificate()
+    {
+        string file = _place.Write("node.pem", "");
+        ConfigurationResult result = _place.Load(_place.Cluster(
+            $"[tls]\nenable_tls = true\ncertificate_authority_root_path = '{file}'\n"
+            + $"server_certificate_path = '{file}'\nserver_private_key_path = '{file}.key'"));
+        Assert.Equal("tls.server_private_key_path", Assert.Single(result.Mistakes).Field);
+    }
+
+    [Fact]
     public void A_directory_that_is_a_file_or_lies_in_one_is_a_mistake()
     {
         string file = _place.Write("taken", "");

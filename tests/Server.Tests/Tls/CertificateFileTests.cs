@@ -69,7 +69,7 @@ public sealed class CertificateFileTests : IDisposable
             (root, node.Certificate, encrypted, "key requires a password"),
         ];
         Assert.All(cases, given => Assert.Contains(
-            given.Expected, Assert.Throws<IOException>(() => Load(Utf8(given.Authority), Utf8(given.Certificate), Utf8(given.Key))).Message,
+            given.Expected, Assert.ThrowsAny<IOException>(() => Load(Utf8(given.Authority), Utf8(given.Certificate), Utf8(given.Key))).Message,
             StringComparison.Ordinal));
     }
 

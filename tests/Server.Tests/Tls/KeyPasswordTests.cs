@@ -117,8 +117,8 @@ public sealed class KeyPasswordTests : IDisposable
             Assert.NotNull(Load([.. Encoding.Unicode.GetPreamble(), .. Encoding.Unicode.GetBytes($"{Password}\r\n")]));
 
             Assert.StartsWith($"{PathOf("own")} requires a password",
-                Assert.Throws<IOException>(() => Load(passwordFile: null)).Message, StringComparison.Ordinal);
-            IOException wrong = Assert.Throws<IOException>(() => Load(passwordFile: null, variable: "guess"));
+                Assert.ThrowsAny<IOException>(() => Load(passwordFile: null)).Message, StringComparison.Ordinal);
+            IOException wrong = Assert.ThrowsAny<IOException>(() => Load(passwordFile: null, variable: "guess"));
             Assert.StartsWith($"{PathOf("own")} cannot be opened with the password in DENGINE_KEY_PASSWORD", wrong.Message, StringComparison.Ordinal);
             Assert.DoesNotContain("guess", wrong.ToString(), StringComparison.Ordinal);
         }
@@ -129,7 +129,7 @@ public sealed class KeyPasswordTests : IDisposable
     {
         File.WriteAllBytes(PathOf("own"), Convert.FromBase64String(PfxWithSha224));
 
-        string message = Assert.Throws<IOException>(() => Load(passwordFile: null, variable: "secret")).Message;
+        string message = Assert.ThrowsAny<IOException>(() => Load(passwordFile: null, variable: "secret")).Message;
 
         Assert.Contains("SHA-224", message, StringComparison.Ordinal);
         Assert.Contains("export the file again", message, StringComparison.Ordinal);
@@ -162,7 +162,7 @@ public sealed class KeyPasswordTests : IDisposable
 
         static void AssertRejected(string reason, string? authority, string? certificate, string? key) =>
             Assert.StartsWith(
-                reason, Assert.Throws<IOException>(() => TlsCertificates.FromFiles(authority, certificate, key)).Message, StringComparison.Ordinal);
+                reason, Assert.ThrowsAny<IOException>(() => TlsCertificates.FromFiles(authority, certificate, key)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -23,7 +23,7 @@ internal sealed class CertificateFiles(string? authorityPath, string? certificat
     private readonly string?[] _paths =
         [.. new[] { authorityPath, certificatePath, keyPath, passwordPath }.Select(path => string.IsNullOrEmpty(path) ? path : Path.GetFullPath(path))];
     private (string Content, CertificateSet Set)? _loaded;
-    private (string Content, string Reason, long At)? _rejected;
+    private (string Content, TlsFileException Error, long At)? _rejected;
 
     /// <summary>Loads the files. It returns the same set as before while the files are unchanged.</summary>
     /// <exception cref="IOException">The message names the file and what is wrong with it.</exception>
@@ -34,7 +34,7 @@ internal sealed class CertificateFiles(string? authorityPath, string? certificat
         string content = string.Concat(files.Select(file => Convert.ToHexString(SHA256.HashData(file?.Bytes ?? []))));
         if (_loaded is { } loaded && loaded.Content == content) return loaded.Set;
         if (_rejected is { } rejected && rejected.Content == content && Stopwatch.GetElapsedTime(rejected.At) < RetryInterval)
-            throw new IOException(rejected.Reason);
+            throw new TlsFileException(rejected.Error.Path, rejected.Error.Message);
         try
         {
             _loaded = (content, CertificateSet.Parse(files[0], files[1], files[2], KeyPassword.Of(files[3], passwordVariable)));
@@ -43,9 +43,10 @@ internal sealed class CertificateFiles(string? authorityPath, string? certificat
         catch (Exception error)
         {
             // Any exception that a file causes in the platform is blamed on that file, and must not stop a node.
-            string reason = error is IOException ? error.Message : $"{_paths[1] ?? _paths[0]} cannot be used for TLS: {error.Message}";
-            _rejected = (content, reason, Stopwatch.GetTimestamp());
-            throw new IOException(reason, error);
+            string? path = _paths[1] ?? _paths[0];
+            TlsFileException unusable = error as TlsFileException ?? new(path, $"{path} cannot be used for TLS: {error.Message}", error);
+            _rejected = (content, unusable, Stopwatch.GetTimestamp());
+            throw unusable;
         }
     }
 }

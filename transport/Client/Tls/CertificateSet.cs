@@ -76,9 +76,10 @@ internal sealed class CertificateSet
         key ??= certificate;
         (X509Certificate2 own, X509Certificate2[] others) = !PfxFile.Is(certificate) ? JoinPem(certificate, key, password)
             : key.Path == certificate.Path ? PfxFile.Open(certificate, password)
-            : throw new IOException($"{certificate.Path} is a PFX file, which already contains the private key; do not specify the key file {key.Path}");
+            : throw new TlsFileException(
+                certificate.Path, $"{certificate.Path} is a PFX file, which already contains the private key; do not specify the key file {key.Path}");
         CertificateSet set = new(own, trusted, others) { CertificateFile = certificate.Path, AuthorityFile = authorities?.Path };
-        return set.CheckOwn() is { } problem ? throw new IOException($"the certificate in {certificate.Path} {problem}") : set;
+        return set.CheckOwn() is { } problem ? throw new TlsFileException(certificate.Path, $"the certificate in {certificate.Path} {problem}") : set;
     }
 
     /// <summary>Creates the chain policy for a handshake, whose validation callback must call <see cref="CheckRemoteCertificate"/>.</summary>
@@ -121,7 +122,7 @@ internal sealed class CertificateSet
             if (WithKey(candidate, keyText) is { } own) return (own, [.. chain.Where(other => other != candidate)]);
         }
 
-        throw new IOException($"{key.Path} has no RSA or ECDSA key that matches the certificate in {certificate.Path}");
+        throw new TlsFileException(key.Path, $"{key.Path} has no RSA or ECDSA key that matches the certificate in {certificate.Path}");
     }
 
     /// <summary>Combines a certificate with a key. Returns null if the key belongs to a different certificate.</summary>

@@ -28,7 +28,7 @@ internal sealed class KeyPassword
     /// <summary>Creates the error for a file that could not be opened.</summary>
     /// <param name="path">The path of that file.</param>
     /// <param name="otherCause">What else may be wrong with the file.</param>
-    public IOException CreateOpenError(string path, string otherCause) => new(Text is null
+    public TlsFileException CreateOpenError(string path, string otherCause) => new(path, Text is null
         ? $"{path} requires a password; set {Variable}, or use a password file (tls.server_private_key_password_path, --key-password-file, keyPasswordFile=)"
         : $"{path} cannot be opened with the password in {_source}: the password is wrong, or {otherCause}");
 }

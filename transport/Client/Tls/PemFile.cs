@@ -33,7 +33,7 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
             string why = error is FileNotFoundException or DirectoryNotFoundException ? "there is no such file"
                 : Directory.Exists(path) ? "it is a directory"
                 : error is UnauthorizedAccessException ? "permission denied" : error.Message.TrimEnd('.');
-            throw new IOException($"{path} cannot be read: {why}", error);
+            throw new TlsFileException(path, $"{path} cannot be read: {why}", error);
         }
     }
 
@@ -50,7 +50,7 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
         }
         catch (CryptographicException error)
         {
-            throw blocks.Count == 0 ? MissingBlockError("certificate", blocks) : new IOException($"{Path} contains a corrupted certificate", error);
+            throw blocks.Count == 0 ? MissingBlockError("certificate", blocks) : new TlsFileException(Path, $"{Path} contains a corrupted certificate", error);
         }
     }
 
@@ -80,7 +80,8 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
 
     private static X509Certificate2 Load(byte[] data) => Decoded(X509CertificateLoader.LoadCertificate(data));
 
-    private IOException MissingBlockError(string what, List<Block> blocks) => new(
+    private TlsFileException MissingBlockError(string what, List<Block> blocks) => new(
+        Path,
         blocks.Count > 0 ? $"{Path} has no {what}, only {string.Join(", ", blocks.Select(block => block.Label).Distinct())}"
         : Bytes.Length == 0 ? $"{Path} is empty"
         : PfxFile.Is(this) ? $"{Path} is a PFX file, which can be used only as the certificate file; separate key and CA files must be in PEM format"
@@ -102,13 +103,13 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
             Match begin = boundaries[i];
             string label = begin.Groups["label"].Value;
             if (!begin.Groups["begin"].Success || i + 1 == boundaries.Count || boundaries[i + 1].Groups["begin"].Success)
-                throw new IOException($"{Path} is truncated: a {label} block is missing its BEGIN or END line");
+                throw new TlsFileException(Path, $"{Path} is truncated: a {label} block is missing its BEGIN or END line");
             string inside = text[(begin.Index + begin.Length)..boundaries[i + 1].Index];
             Match encryption = EncryptionHeader().Match(inside);
             string body = Filler().Replace(inside[(encryption.Index + encryption.Length)..], "");
             byte[] data = new byte[body.Length];
             if (!Convert.TryFromBase64String(body, data, out int length))
-                throw new IOException($"{Path} contains a corrupted {label} block: it is not valid base64");
+                throw new TlsFileException(Path, $"{Path} contains a corrupted {label} block: it is not valid base64");
             blocks.Add(new Block(label, data[..length], encryption.Success ? encryption.Groups["value"].Value : null));
         }
 

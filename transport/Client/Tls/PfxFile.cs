@@ -29,7 +29,7 @@ internal static class PfxFile
         X509Certificate2[] withKey = [.. all.Where(certificate => certificate.HasPrivateKey)];
         return withKey is [var own]
             ? (PemFile.Decoded(own), [.. all.Where(certificate => !certificate.HasPrivateKey).Select(PemFile.Decoded)])
-            : throw new IOException($"{file.Path} has {withKey.Length} certificates with a private key; export it with exactly one");
+            : throw new TlsFileException(file.Path, $"{file.Path} has {withKey.Length} certificates with a private key; export it with exactly one");
     }
 
     private static X509Certificate2Collection? TryLoad(PemFile file, string? password)

@@ -58,5 +58,5 @@ public sealed class TlsOptions
     internal TlsCertificates Load() => Certificates ?? TlsCertificates.FromFiles(
         Expand(CertificateAuthorityRootPath), Expand(ServerCertificatePath), Expand(ServerPrivateKeyPath), Expand(ServerPrivateKeyPasswordPath));
 
-    private static string? Expand(string? path) => path is null ? null : new Loading.PathExpansion(Environment.GetEnvironmentVariable).Expand(path) ?? path;
+    internal static string? Expand(string? path) => path is null ? null : new Loading.PathExpansion(Environment.GetEnvironmentVariable).Expand(path) ?? path;
 }

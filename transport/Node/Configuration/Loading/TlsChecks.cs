@@ -72,10 +72,10 @@ internal static class TlsChecks
         }
     }
 
-    /// <summary>Returns the setting for the first file that a loading error mentions.</summary>
-    public static string FieldOf(IOException error, TlsOptions tls) => FilesOf(tls).Where(file => !string.IsNullOrEmpty(file.Path))
-        .Select(file => (file.Field, At: error.Message.IndexOf(Path.GetFullPath(file.Path!), StringComparison.Ordinal)))
-        .Where(file => file.At >= 0).OrderBy(file => file.At).Select(file => file.Field).FirstOrDefault(FieldPaths.EnableTls);
+    /// <summary>Returns the setting for the file that has caused a loading error.</summary>
+    public static string FieldOf(IOException error, TlsOptions tls) => FilesOf(tls)
+        .Where(file => TlsOptions.Expand(file.Path) is { Length: > 0 } path && Path.GetFullPath(path) == (error as TlsFileException)?.Path)
+        .Select(file => file.Field).FirstOrDefault(FieldPaths.EnableTls);
 
     public static (string Field, string? Path)[] FilesOf(TlsOptions tls) =>
     [
