@@ -26,12 +26,10 @@ public sealed class CertificateFileTests : IDisposable
             text => Utf8(text.ReplaceLineEndings("\r\n")),
             text => Utf8(text.ReplaceLineEndings("\r")),
             text => Utf8(text.ReplaceLineEndings(" ")),
-            text => Utf8(text.ReplaceLineEndings("\\n")),
             text => Utf8(text.ReplaceLineEndings(" \n    ")),
             text => Utf8($"\uFEFF{text.TrimEnd()}"),
-            text => Utf8($"Bag Attributes\n    friendlyName: café\n{text}\n# the end"),
+            text => Encoding.Latin1.GetBytes($"Bag Attributes\n    friendlyName: café\n{text}\n# the end"),
             text => [.. Encoding.Unicode.GetPreamble(), .. Encoding.Unicode.GetBytes(text)],
-            Encoding.BigEndianUnicode.GetBytes,
         ];
         IssuedCertificate node = Issue(_authority, "node", Loopback);
         foreach (Func<string, byte[]> form in forms)
@@ -42,6 +40,7 @@ public sealed class CertificateFileTests : IDisposable
         key.ImportFromPem(node.Key);
         AssertLoads(root, Utf8(node.Certificate), Utf8($"{PemEncoding.WriteString("EC PARAMETERS", [6, 0])}\n{key.ExportECPrivateKeyPem()}"));
         AssertLoads(root, Utf8(node.Key + _authority.Root.Certificate.TrimEnd() + node.Certificate), key: null);
+        AssertLoads(root, Utf8($"\uFEFF{node.Certificate.TrimEnd()}\uFEFF{node.Key}"), key: null);
         AssertLoads(X509Certificate2.CreateFromPem(_authority.Root.Certificate).RawData, Utf8(node.Certificate), Utf8(node.Key));
 
         void AssertLoads(byte[] authority, byte[] certificate, byte[]? key)
@@ -62,6 +61,8 @@ public sealed class CertificateFileTests : IDisposable
         [
             ("", node.Certificate, node.Key, "ca is empty"),
             (root + root[..200], node.Certificate, node.Key, "ca is truncated"),
+            (root + root[200..], node.Certificate, node.Key, "ca is truncated"),
+            (root, node.Certificate, node.Key.ReplaceLineEndings("\\n"), "key is truncated or corrupted"),
             (root.Remove(100, 8), node.Certificate, node.Key, "ca contains a corrupted certificate"),
             (root, node.Key, node.Certificate, "cert has no certificate, only PRIVATE KEY"),
             (root, node.Certificate, node.Certificate, "key has no private key, only CERTIFICATE"),

@@ -1,13 +1,12 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 using System.Text.RegularExpressions;
 
 namespace DEngine.Tls;
 
 /// <summary>
-/// A file with certificates or a key. The parser tolerates the byte order marks, indentation, quotes and different line endings that editors, terminals and
-/// YAML add to PEM. A truncated or corrupted block is never skipped, because the file may be only partly written.
+/// A file with certificates or a key. Unlike .NET's own import methods, it never skips a truncated or corrupted block, because the file may be only partly
+/// written.
 /// </summary>
 /// <param name="Path">The file's path, for messages.</param>
 /// <param name="Bytes">The file's content.</param>
@@ -15,6 +14,7 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
 {
     private const int BytesMax = 4 << 20;
     private const byte DerSequence = 0x30;
+    private const string Begin = "-----BEGIN ", End = "-----END ";
     private const string EncryptedPkcs8 = "ENCRYPTED PRIVATE KEY";
 
     /// <exception cref="IOException">The file cannot be read.</exception>
@@ -85,46 +85,30 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
         blocks.Count > 0 ? $"{Path} has no {what}, only {string.Join(", ", blocks.Select(block => block.Label).Distinct())}"
         : Bytes.Length == 0 ? $"{Path} is empty"
         : PfxFile.Is(this) ? $"{Path} is a PFX file, which can be used only as the certificate file; separate key and CA files must be in PEM format"
-        : $"{Path} has no {what} in PEM format (beginning with -----BEGIN); use openssl to convert other formats");
-
-    private string Text()
-    {
-        using StreamReader reader = new(new MemoryStream(Bytes), Encoding.UTF8, detectEncodingFromByteOrderMarks: true);
-        return reader.ReadToEnd().Replace("\0", "", StringComparison.Ordinal).Replace('\u00A0', ' ');
-    }
+        : $"{Path} has no {what} in PEM format (beginning with -----BEGIN); save it as UTF-8, or use openssl to convert other formats");
 
     private List<Block> Blocks()
     {
-        string text = Text();
-        List<Block> blocks = [];
-        MatchCollection boundaries = BoundaryLine().Matches(text);
-        for (int i = 0; i < boundaries.Count; i += 2)
-        {
-            Match begin = boundaries[i];
-            string label = begin.Groups["label"].Value;
-            if (!begin.Groups["begin"].Success || i + 1 == boundaries.Count || boundaries[i + 1].Groups["begin"].Success)
-                throw new TlsFileException(Path, $"{Path} is truncated: a {label} block is missing its BEGIN or END line");
-            string inside = text[(begin.Index + begin.Length)..boundaries[i + 1].Index];
-            Match encryption = EncryptionHeader().Match(inside);
-            string body = Filler().Replace(inside[(encryption.Index + encryption.Length)..], "");
-            byte[] data = new byte[body.Length];
-            if (!Convert.TryFromBase64String(body, data, out int length))
-                throw new TlsFileException(Path, $"{Path} contains a corrupted {label} block: it is not valid base64");
-            blocks.Add(new Block(label, data[..length], encryption.Success ? encryption.Groups["value"].Value : null));
-        }
-
-        return blocks;
+        // Decoding is lenient, because the file may be binary, and the text between blocks may be in any code page.
+        using StreamReader reader = new(new MemoryStream(Bytes));
+        string text = reader.ReadToEnd();
+        List<Block> blocks = [.. text.Split(Begin).Skip(1).Select(rest => ParseBlock(Begin + rest)).OfType<Block>()];
+        return blocks.Count == Math.Max(text.AsSpan().Count(Begin), text.AsSpan().Count(End)) ? blocks : throw new TlsFileException(
+            Path, $"{Path} is truncated or corrupted: a PEM block lacks its BEGIN or END line, or has text that is not base64, such as quotes or \\n");
     }
 
-    [GeneratedRegex("-----(?:(?<begin>BEGIN)|END) (?<label>[A-Z0-9 ]{1,40})-----")]
-    private static partial Regex BoundaryLine();
+    private static Block? ParseBlock(string text)
+    {
+        Match encryption = EncryptionHeaders().Match(text);
+        string pem = text.Remove(encryption.Index, encryption.Length);
+        return PemEncoding.TryFind(pem, out PemFields found)
+            ? new Block(pem[found.Label], Convert.FromBase64String(pem[found.Base64Data]), encryption.Success ? encryption.Groups["value"].Value : null)
+            : null;
+    }
 
-    /// <summary>Matches the characters to ignore in a block's body, including line breaks that are escaped as in a JSON string.</summary>
-    [GeneratedRegex("""\\[rn]|[\s"\uFEFF\u200B]""")]
-    private static partial Regex Filler();
-
-    [GeneratedRegex(@"DEK-Info:\s*(?<value>[A-Z0-9-]+,[0-9A-Fa-f]+)")]
-    private static partial Regex EncryptionHeader();
+    /// <summary>Matches the headers of a key in OpenSSL's legacy format, which RFC 7468, and therefore <see cref="PemEncoding"/>, does not allow.</summary>
+    [GeneratedRegex(@"(?:Proc-Type:\s*4,ENCRYPTED\s+)?DEK-Info:\s*(?<value>[A-Z0-9-]+,[0-9A-Fa-f]+)")]
+    private static partial Regex EncryptionHeaders();
 
     /// <param name="Label">What follows BEGIN.</param>
     /// <param name="Data">The body.</param>
