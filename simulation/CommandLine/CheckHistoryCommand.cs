@@ -76,7 +76,9 @@ internal static class CheckHistoryCommand
         try
         {
             using Stream stream = path == StandardInput ? input : File.OpenRead(path);
-            using var reader = new Utf8Lines(stream);
+
+            // Replacing invalid bytes could make two different values equal. An encoding without a byte order mark would do so in a file that has one.
+            using var reader = new StreamReader(stream, new UTF8Encoding(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true));
             history = HistoryReader.Read(reader);
         }
         catch (HistoryFormatException e)
@@ -86,7 +88,8 @@ internal static class CheckHistoryCommand
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            error.WriteLine($"{name}: {e.Message}");
+            string reason = e is DecoderFallbackException ? "not UTF-8. Save the file as UTF-8; from Latin-1: iconv -f latin1 -t utf-8" : e.Message;
+            error.WriteLine($"{name}: {reason}");
             return ExitCodes.UsageError;
         }
 

@@ -73,6 +73,7 @@ public static class HistoryReader
 
     private static string HintFor(string line) => line switch
     {
+        ['\0', ..] or [_, '\0', ..] => "; the line has zero bytes, so save the file as UTF-8",
         ['{', ':', ..] or ['#', 'j', ..] => "; this looks like EDN: convert each operation to a JSON object",
         ['{'] or [.., ','] => "; write each object on one line, with no comma after it: jq -c . FILE",
         _ => "",

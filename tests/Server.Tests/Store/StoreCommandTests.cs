@@ -83,6 +83,7 @@ public sealed class StoreCommandTests(ServedNode node)
     [InlineData("utf-8")]
     [InlineData("utf-16")]
     [InlineData("utf-16BE")]
+    [InlineData("utf-32")]
     public async Task Txn_reads_json_as_editors_save_it_and_reports_which_branch_ran(string encoding)
     {
         string json = $$$"""

@@ -44,8 +44,8 @@ public sealed class ForeignHistoryTests
     [InlineData("utf-8", false, "not linearizable")]
     [InlineData("utf-8", true, "not linearizable")]
     [InlineData("utf-16", true, "not linearizable")]
-    [InlineData("utf-16", false, "standard input:1: not UTF-8")]
-    [InlineData("latin1", false, "standard input:1: not UTF-8")]
+    [InlineData("utf-16", false, "standard input: not UTF-8")]
+    [InlineData("latin1", false, "standard input: not UTF-8")]
     public void A_supported_encoding_is_read_and_any_other_is_reported(string name, bool hasMark, string response)
     {
         Encoding encoding = Encoding.GetEncoding(name);
@@ -53,8 +53,12 @@ public sealed class ForeignHistoryTests
     }
 
     [Fact]
+    public void ASCII_in_UTF_16_without_a_byte_order_mark_is_reported() =>
+        Assert.Contains("save the file as UTF-8", Check(Encoding.Unicode.GetBytes("{}")), StringComparison.Ordinal);
+
+    [Fact]
     public void A_byte_order_mark_does_not_hide_a_line_in_Latin_1() =>
-        Assert.StartsWith("standard input:2: not UTF-8", Check([.. "\uFEFF\n"u8, .. Encoding.Latin1.GetBytes(Stale)]), StringComparison.Ordinal);
+        Assert.StartsWith("standard input: not UTF-8", Check([.. "\uFEFF\n"u8, .. Encoding.Latin1.GetBytes(Stale)]), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("""{"process":1,"type":"invoke","f":"read","Key":"x","time":1}""", "unknown field \"Key\"; did you mean \"key\"?")]

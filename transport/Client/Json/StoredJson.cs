@@ -71,11 +71,11 @@ internal static class StoredJson
     {
         try
         {
-            return ByteOrderMark.ToUtf8(json);
+            return json.IsEmpty || TextInput.IsPlainJson(json[0]) ? json : Encoding.UTF8.GetBytes(TextInput.Decode(json.ToArray()));
         }
         catch (DecoderFallbackException)
         {
-            throw new JsonException("The value starts with a UTF-16 byte order mark, but is not valid UTF-16.");
+            throw new JsonException("The value is not valid UTF-8.");
         }
     }
 }

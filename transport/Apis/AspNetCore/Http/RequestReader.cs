@@ -140,15 +140,14 @@ internal static class RequestReader
     /// </summary>
     public static ReadOnlySequence<byte> WithoutByteOrderMark(ReadOnlySequence<byte> json)
     {
-        SequenceReader<byte> start = new(json);
-        if (start.IsNext("\uFEFF"u8, advancePast: true)) return start.UnreadSequence;
+        if (!new SequenceReader<byte>(json).TryPeek(out byte first) || TextInput.IsPlainJson(first)) return json;
         try
         {
-            return start.IsNext([0xFF, 0xFE]) || start.IsNext([0xFE, 0xFF]) ? new(ByteOrderMark.ToUtf8(json.ToArray()).ToArray()) : json;
+            return new(System.Text.Encoding.UTF8.GetBytes(TextInput.Decode(json.ToArray())));
         }
         catch (DecoderFallbackException)
         {
-            throw Invalid("the body starts with a UTF-16 byte order mark, but is not valid UTF-16; send UTF-8");
+            throw Invalid("the body is not valid UTF-8; send JSON in UTF-8");
         }
     }
 

@@ -1,7 +1,6 @@
 using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
-using System.Text;
 using DEngine.Server.CommandLine.Shared;
 using DEngine.Sqlite;
 using Microsoft.Data.Sqlite;
@@ -33,7 +32,7 @@ internal sealed class SqlShell(Terminal terminal, DEngineConnection connection, 
     public int RunInput()
     {
         bool isInteractive = _reportsChanges = terminal.IsInteractive;
-        using var input = new StreamReader(terminal.In, new UTF8Encoding(false, throwOnInvalidBytes: true), detectEncodingFromByteOrderMarks: true);
+        using StreamReader input = TextInput.Open(terminal.In);
         var script = new ScriptReader(input, isInteractive ? Prompt : null);
         using IDisposable interruption = CancelOnInterrupt(isInteractive ? DiscardInput : null);
         if (isInteractive) terminal.Error.WriteLine($"Connected to {connection.Database}{(IsReadOnly ? ", read-only" : "")}. Type .help for help.");

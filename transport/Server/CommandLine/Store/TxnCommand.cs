@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text;
 using System.Text.Json;
 
 namespace DEngine.Server.CommandLine.KeyValue;
@@ -31,7 +30,7 @@ internal sealed class TxnCommand(Terminal terminal) : ClusterCommand(terminal)
     protected override Command Define() => new("txn", Description) { _file };
 
     protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
-        cluster.PostAsync("/txn", AsUtf8(InputBytes.Read(Terminal, parsed.GetValue(_file), "the transaction", MebibytesMax)), cancellationToken);
+        cluster.PostAsync("/txn", InputBytes.Read(Terminal, parsed.GetValue(_file), "the transaction", MebibytesMax), cancellationToken);
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
@@ -48,19 +47,6 @@ internal sealed class TxnCommand(Terminal terminal) : ClusterCommand(terminal)
     }
 
     protected override int ExitCodeOf(byte[] body) => SwapCommand.ExitCodeOfCondition(body);
-
-    /// <summary>Converts the input to UTF-8, because Windows PowerShell and Notepad save text as UTF-16 with a byte order mark.</summary>
-    private static byte[] AsUtf8(byte[] text)
-    {
-        try
-        {
-            return ByteOrderMark.ToUtf8(text).ToArray();
-        }
-        catch (DecoderFallbackException)
-        {
-            throw new CommandFailedException(ExitCode.UsageError, "the transaction has a UTF-16 byte order mark, but is not valid UTF-16; save it as UTF-8");
-        }
-    }
 
     private static string OutcomeOf(TxnResponseBody response) => response.Succeeded ? "succeeded" : "failed";
 
