@@ -23,9 +23,7 @@ public sealed class ConfigurationErrorTests : IDisposable
             "n1.toml:11: raft.election.timeout_max: found an unknown name, allowed: the nearest known name is raft.election.election_timeout_max",
             "n1.toml:12: raft.read_consistency.default_policy: found \"Lease\", allowed: \"LinearizableRead\", \"LeaseRead\", \"EventualConsistency\"",
             "n1.toml:13: raft.backpressure.max_pending_reads: found \"many\", allowed: an integer, 1 to 10000000 requests",
-            "n1.toml:14: syntax: found snapshot = word (column 12), allowed: TOML 1.1 (Unexpected token `word` for a value); "
-                + "a string must be enclosed in straight quotes",
-            "n1.toml:16: storage.log: found \"fast\", allowed: \"wal\", \"memory\", \"faster\"",
+            "n1.toml:15: storage.log: found \"fast\", allowed: \"wal\", \"memory\", \"faster\"",
         ],
         _place.Errors("""
             [cluster]
@@ -41,7 +39,6 @@ public sealed class ConfigurationErrorTests : IDisposable
             election.timeout_max = 10
             read_consistency.default_policy = "Lease"
             backpressure.max_pending_reads = "many"
-            snapshot = word
             [storage]
             log = "fast"
             """));
@@ -112,6 +109,9 @@ public sealed class ConfigurationErrorTests : IDisposable
     [InlineData("[raft.batching]\nmax_batch_size = 99999999999999",
         "n1.toml:8: raft.batching.max_batch_size: found 99999999999999, allowed: 1 to 100000 requests")]
     [InlineData("[raft.batching]\nmax_batch_size = 10.0", "n1.toml:8: raft.batching.max_batch_size: found 10.0, allowed: an integer, 1 to 100000 requests")]
+    [InlineData("[raft]\nsnapshot = word", "n1.toml:8: syntax: found snapshot = word (column 12), allowed: TOML 1.1 (Unexpected token `word` for a value); "
+        + "a string must be enclosed in straight quotes")]
+    [InlineData("[raft]\n[raft]", "n1.toml:8: syntax: found a key or table that is already defined (column 1), allowed: one definition of each key and table")]
     [InlineData("[raft.batching]\nmax_batch_size = 07", "n1.toml:8: syntax: found max_batch_size = 07 (column 18), allowed: "
         + "TOML 1.1 (Unexpected leading zero (`0`) for integer `07`)")]
     public void One_mistake_gives_one_line(string rest, string expected) => Assert.Equal([expected], _place.Errors(_place.Cluster(rest)));

@@ -70,6 +70,7 @@ public sealed class ListenPolicyTests : IDisposable
     [InlineData($"secret = ['{Secret}']")]
     [InlineData($"secrets = '{Secret}'")]
     [InlineData($"secret = '{Secret}'\nsecret = '{Secret}'")]
+    [InlineData($"secret = '{Secret}'\n[cluster]")]
     [InlineData($"secret = '{Secret}'\n[tls]\nserver_certificate_path = 'node.pem'")]
     public void An_error_in_the_secret_does_not_show_it(string settings)
     {

@@ -221,7 +221,7 @@ public sealed class LoadingTests : IDisposable
     public void A_file_too_large_is_a_mistake()
     {
         string file = _place.Write("big.toml", new string('#', ConfigurationFile.BytesMax + 1));
-        Assert.EndsWith("found 1048577 bytes, allowed: at most 1048576 bytes",
+        Assert.EndsWith("found 65537 bytes, allowed: at most 65536 bytes",
             Assert.Single(ConfigurationDirectory.LoadPath(file).Mistakes).ToString(), StringComparison.Ordinal);
     }
 

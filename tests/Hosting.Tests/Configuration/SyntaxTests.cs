@@ -58,24 +58,32 @@ public sealed class SyntaxTests : IDisposable
     {
         File.WriteAllText(_place.PathOf("n1.toml"), _place.Cluster("# café"), Encoding.Latin1);
         Assert.Equal(
-            ["n1.toml:7: syntax: found the byte 0xE9, which is not valid UTF-8 (column 6), allowed: UTF-8 text"],
+            ["n1.toml:7: syntax: found a byte that is not valid UTF-8 (column 6), allowed: UTF-8 text; save the file as UTF-8"],
             _place.Errors(ConfigurationDirectory.LoadPath(_place.PathOf("n1.toml"))));
     }
 
     [Theory]
-    [InlineData(false, true)]
-    [InlineData(true, true)]
-    [InlineData(false, false)]
-    [InlineData(true, false)]
-    public void A_file_in_UTF_16_is_read_unless_it_is_truncated(bool isBigEndian, bool hasMark)
+    [InlineData("utf-16")]
+    [InlineData("utf-16BE")]
+    [InlineData("utf-32")]
+    public void A_file_with_a_byte_order_mark_is_read_unless_it_is_truncated(string encoding)
     {
-        var encoding = new UnicodeEncoding(isBigEndian, hasMark);
-        File.WriteAllText(_place.PathOf("n1.toml"), _place.Cluster("[tls]\nserver_certificate_path = 'café'").ReplaceLineEndings("\r\n"), encoding);
+        string text = _place.Cluster("[tls]\nserver_certificate_path = 'café'\n").ReplaceLineEndings("\r\n");
+        File.WriteAllText(_place.PathOf("n1.toml"), text, Encoding.GetEncoding(encoding));
         Assert.Equal("café", ConfigurationDirectory.LoadPath(_place.PathOf("n1.toml")).Options?.Tls.ServerCertificatePath);
 
         File.AppendAllText(_place.PathOf("n1.toml"), "\n");
-        Assert.Contains("a UTF-16 file that is truncated",
+        Assert.Contains("the file may be truncated",
             Assert.Single(_place.Errors(ConfigurationDirectory.LoadPath(_place.PathOf("n1.toml")))), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void UTF_16_without_a_byte_order_mark_is_rejected_without_showing_the_line()
+    {
+        File.WriteAllBytes(_place.PathOf("n1.toml"), Encoding.Unicode.GetBytes("cluster.secret = 'e2a94f63'"));
+        Assert.Equal(
+            ["n1.toml:1: syntax: found a zero byte (column 2), allowed: UTF-8 text; save the file as UTF-8"],
+            _place.Errors(ConfigurationDirectory.LoadPath(_place.PathOf("n1.toml"))));
     }
 
     [Theory]
@@ -98,7 +106,7 @@ public sealed class SyntaxTests : IDisposable
     [InlineData("", "[cluster]\n", "")]
     public void Hostile_depth_and_repetition_give_a_few_short_mistakes(string start, string repeated, string end)
     {
-        string hostile = start + string.Concat(Enumerable.Repeat(repeated, 20_000)) + end;
+        string hostile = start + string.Concat(Enumerable.Repeat(repeated, 6000)) + end;
         ConfigurationResult result = _place.Load($"[cluster]\n{hostile}", new Dictionary<string, string> { ["DENGINE__CLUSTER__INITIAL_CLUSTER"] = hostile });
         Assert.Contains(result.Mistakes, m => m.Field == "syntax");
         Assert.Contains(result.Mistakes, m => m.Field == "cluster.initial_cluster");
@@ -113,7 +121,7 @@ public sealed class SyntaxTests : IDisposable
         {
             foreach (string text in "\"'[]{}=,.\\\r\0".Select(slip => Text.Insert(at, $"{slip}")).Append(Text[..at]))
             {
-                Assert.All(TomlReader.Read(text).Errors, error => Assert.InRange(error.Position?.Line ?? 0, 1, text.Count(c => c == '\n') + 1));
+                if (TomlReader.Read(text).Error is { } error) Assert.InRange(error.Position?.Line ?? 0, 1, text.Count(c => c == '\n') + 1);
             }
         }
     }

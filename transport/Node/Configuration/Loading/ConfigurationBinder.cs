@@ -43,7 +43,7 @@ internal static class ConfigurationBinder
             {
                 BindGiven(fields, inner, target, scope, given, path);
             }
-            else if (entry.Value is not TomlInvalid)
+            else
             {
                 scope.Field(path).Report(entry.Value.Position, entry.Value.ToString()!, $"a table, [{scope.Field(path).Path}]");
             }

@@ -13,7 +13,7 @@ internal sealed class ConfigurationDiagnostics(ConfigurationOrigin whole)
     private readonly List<ConfigurationMistake> _errors = [];
     private readonly List<string> _notices = [];
 
-    /// <summary>Whether parts of the file could not be read, so that a field which seems absent may be in those parts.</summary>
+    /// <summary>Whether the file could not be read or parsed, so that a field which seems absent may be in it.</summary>
     public bool IsIncomplete { get; init; }
 
     /// <summary>Whether an error about a field that was not given calls its value the default. It is false for options that were set in code.</summary>
@@ -39,8 +39,8 @@ internal sealed class ConfigurationDiagnostics(ConfigurationOrigin whole)
         _broken.Any(b => b == path || (b.StartsWith(path, StringComparison.Ordinal) && b[path.Length] is '.' or '['));
 
     /// <summary>
-    /// Returns whether the fields have their intended values. If part of the file could not be read, a field that was not given is unusable, because its real
-    /// value may be in that part.
+    /// Returns whether the fields have their intended values. If the file could not be read, a field that was not given is unusable, because its real value
+    /// may be in the file.
     /// </summary>
     public bool AreUsable(params ReadOnlySpan<string> paths)
     {

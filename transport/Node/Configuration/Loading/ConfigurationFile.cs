@@ -6,8 +6,8 @@ namespace DEngine.Configuration.Loading;
 /// <summary>The configuration file that a path refers to, and its content. <see cref="Error"/> is null if, and only if, the file could be read.</summary>
 internal sealed record ConfigurationFile(string Name, TomlDocument Document, ConfigurationMistake? Error)
 {
-    /// <summary>The maximum size of a configuration file, which is thousands of times that of any real one.</summary>
-    public const int BytesMax = 1 << 20;
+    /// <summary>The maximum size of a configuration file. It is small, because Tomlyn's validation can take memory that is quadratic in the size.</summary>
+    public const int BytesMax = 64 << 10;
 
     private const string Extension = ".toml";
     private const int CandidatesShownMax = 8;
@@ -77,7 +77,6 @@ internal sealed record ConfigurationFile(string Name, TomlDocument Document, Con
     private static string Show(List<string> candidates) =>
         string.Join(", ", candidates.Take(CandidatesShownMax)) + (candidates.Count > CandidatesShownMax ? ", …" : "");
 
-    /// <summary>Creates the result for a file that cannot be read. Its document is marked as incomplete, so that no field is reported as missing.</summary>
     private static ConfigurationFile Unusable(string name, string found, string allowed) =>
-        new(name, TomlReader.Read("") with { IsIncomplete = true }, new ConfigurationMistake(name, null, "", found, allowed));
+        new(name, TomlReader.Read(""), new ConfigurationMistake(name, null, "", found, allowed));
 }

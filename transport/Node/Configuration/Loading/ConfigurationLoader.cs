@@ -36,14 +36,17 @@ public static class ConfigurationLoader
         bool isLiteral = string.IsNullOrEmpty(path) || Path.Exists(path) || File.Exists($"{path}.toml");
         ConfigurationFile file = ConfigurationFile.Read(isLiteral ? path : paths.Expand(path) ?? path);
         TomlDocument document = file.Document;
-        ConfigurationDiagnostics ledger = new(new ConfigurationOrigin(file.Name, file.Error is null ? 1 : null)) { IsIncomplete = document.IsIncomplete };
+        ConfigurationDiagnostics ledger = new(new ConfigurationOrigin(file.Name, file.Error is null ? 1 : null))
+        {
+            IsIncomplete = file.Error is not null || document.Error is not null,
+        };
         if (file.Error is { } configurationError)
             ledger.Report(new ConfigurationOrigin(configurationError.Source, configurationError.Line),
                 configurationError.Field, configurationError.Found, configurationError.Allowed);
-        foreach (TomlError error in document.Errors)
+        if (document.Error is { } syntax)
         {
-            string found = error.Position is { } at ? $"{error.Found} (column {at.Column})" : error.Found;
-            ledger.Report(new ConfigurationOrigin(file.Name, error.Position?.Line), SyntaxField, found, error.Allowed);
+            string found = syntax.Position is { } at ? $"{syntax.Found} (column {at.Column})" : syntax.Found;
+            ledger.Report(new ConfigurationOrigin(file.Name, syntax.Position?.Line), SyntaxField, found, syntax.Allowed);
         }
 
         DEngineOptions options = new() { ConfigurationPath = file.Name };
@@ -103,7 +106,7 @@ public static class ConfigurationLoader
                 continue;
 
             string section = field.Path[..field.Path.IndexOf('.', StringComparison.Ordinal)];
-            int line = root.TryGet(section, out TomlEntry? entry) ? entry.KeyPosition.Line : 1;
+            int line = root.Find(section)?.KeyPosition.Line ?? 1;
             ledger.MarkUnusable(field.Path);
             ledger.Report(new ConfigurationOrigin(file, line), field.Path, "nothing", $"{field.Range} (required)");
         }

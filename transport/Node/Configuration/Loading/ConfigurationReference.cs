@@ -12,13 +12,13 @@ internal static class ConfigurationReference
 
         *This page is generated from the node's configuration schema.*
 
-        A node reads its settings from one TOML 1.1 file. Set `--config` or `CONFIG_PATH` to the file's path, with or without `.toml`, or to a directory
-        that contains exactly one `.toml` file.
+        A node reads its settings from one TOML 1.1 file of at most 64 KiB. Set `--config` or `CONFIG_PATH` to the file's path, with or without `.toml`,
+        or to a directory that contains exactly one `.toml` file.
 
         - Environment variables override the file: `DENGINE__CLUSTER__NODE_ID=2` sets `cluster.node_id`. Strings need no quotes.
         - Command-line arguments override both: `dengine start --config n1.toml cluster.node_id=2`.
         - A node with an invalid configuration does not start. It prints the file, line, field and allowed values for each error, and exits with code 2.
-          If there are several syntax errors, it prints only the first. [`dengine check`](command-line.md#validate-a-configuration) runs the same
+          If the file is not valid TOML, it prints only the first error. [`dengine check`](command-line.md#validate-a-configuration) runs the same
           validation without starting the node.
         - If the default is "automatic", the node chooses the value unless you set one. Omit such a field unless you need a fixed value.
         - Named values such as `"LeaseRead"` are case-insensitive, and can be written with or without `_`.

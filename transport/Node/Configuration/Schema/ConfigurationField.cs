@@ -68,9 +68,7 @@ internal sealed class ConfigurationField<TTarget, TValue>(
     public override void Bind(TTarget target, TomlValue value, BindingScope scope)
     {
         scope.RecordOrigin(value.Position);
-        if (value is TomlInvalid)
-            scope.Diagnostics.MarkUnusable(scope.Path);
-        else if (type.TryRead(value, scope, out TValue? read))
+        if (type.TryRead(value, scope, out TValue? read))
             set(target, read);
     }
 

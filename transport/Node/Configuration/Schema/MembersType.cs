@@ -38,8 +38,6 @@ internal sealed class MembersType : FieldType<IReadOnlyList<ClusterMember>>
             ClusterMember member = new();
             if (array.Items[i] is TomlTable table)
                 ConfigurationBinder.Bind(ConfigurationSchema.MemberFields, table, member, item);
-            else if (array.Items[i] is TomlInvalid)
-                scope.Diagnostics.MarkUnusable(item.Path);
             else
                 item.Report(array.Items[i].Position, array.Items[i].ToString()!, Example);
             members.Add(member);

@@ -10,6 +10,7 @@ internal static partial class TomlHints
     /// <returns>A clause to append to the message, or an empty string if there is no hint.</returns>
     public static string For(string line, int? openArrayLine) =>
         Invisible().Match(line) is { Success: true } found ? $"; the line has the invisible character U+{(int)found.Value[0]:X4}"
+        : line.Contains('\uFFFD', StringComparison.Ordinal) ? "; the file may be truncated or have mixed encodings, so save it as UTF-8"
         : line.Contains('\r', StringComparison.Ordinal) ? "; lines must end in LF or CRLF, not in CR alone"
         : line.StartsWith("```", StringComparison.Ordinal) ? "; remove the Markdown fence"
         : openArrayLine is not null && Statement().IsMatch(line) ? $"; the array that starts on line {openArrayLine} has no closing ]"

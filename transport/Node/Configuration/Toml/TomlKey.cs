@@ -7,6 +7,4 @@ internal readonly record struct TomlKey(string Name, TomlPosition Position)
 
     /// <summary>Formats a key as TOML, with quotes only if it needs them.</summary>
     public static string Show(string name) => name.Length > 0 && name.All(IsBare) ? name : TomlText.Quote(name);
-
-    public static string Show(IEnumerable<TomlKey> path) => string.Join('.', path.Select(part => Show(part.Name)));
 }

@@ -1,55 +1,30 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace DEngine.Configuration.Toml;
-
-/// <summary>How a table was created, which determines what may still be added to it (TOML 1.1, "Table" and "Inline Table").</summary>
-internal enum TomlTableOrigin
-{
-    /// <summary>The top level of a document.</summary>
-    Root,
-
-    /// <summary>The table was only named as the parent of another, like <c>a</c> in <c>[a.b]</c>. It may still be defined once, later.</summary>
-    Implicit,
-
-    /// <summary>The table was defined by its own header, or is an element of an array of tables. It must not be defined again.</summary>
-    Header,
-
-    /// <summary>
-    /// The table was created by a dotted key. Other dotted keys in the same table may add to it. A header may not, but may add tables below it.
-    /// </summary>
-    Dotted,
-
-    /// <summary>The table was written in braces. Nothing may be added to it or below it.</summary>
-    Inline,
-}
 
 /// <summary>A key of a table, with its position and its value. The value has its own position.</summary>
 internal sealed record TomlEntry(string Key, TomlPosition KeyPosition, TomlValue Value);
 
 /// <summary>A TOML table, with its keys and values in the order in which they appear in the text.</summary>
-internal sealed class TomlTable(TomlPosition position, TomlTableOrigin origin) : TomlValue(position)
+internal sealed class TomlTable(TomlPosition position) : TomlValue(position)
 {
-    private readonly List<TomlEntry> _entries = [];
-    private readonly Dictionary<string, TomlEntry> _byKey = new(StringComparer.Ordinal);
+    public List<TomlEntry> Entries { get; } = [];
 
-    public TomlTableOrigin Origin { get; private set; } = origin;
+    public TomlEntry? Find(string key) => Entries.Find(entry => entry.Key == key);
 
-    public IReadOnlyList<TomlEntry> Entries => _entries;
-
-    public override string KindName => "a table";
-
-    public bool TryGet(string key, [NotNullWhen(true)] out TomlEntry? entry) => _byKey.TryGetValue(key, out entry);
-
-    /// <summary>Adds an entry. The key must be new, which <see cref="TomlTableBuilder"/> ensures.</summary>
-    public void Add(TomlEntry entry)
+    public T Add<T>(TomlKey key, T value)
+        where T : TomlValue
     {
-        _byKey.Add(entry.Key, entry);
-        _entries.Add(entry);
+        Entries.Add(new TomlEntry(key.Name, key.Position, value));
+        return value;
     }
 
-    /// <summary>Marks an implicit table as defined, by its header or by a dotted key.</summary>
-    public void Define(TomlTableOrigin origin) => Origin = origin;
+    /// <summary>Returns the table at a dotted key, and creates it if necessary. An array of tables stands for its last element.</summary>
+    public TomlTable Open(IEnumerable<TomlKey> path) => path.Aggregate(this, static (table, key) => table.Find(key.Name)?.Value switch
+    {
+        TomlTable inner => inner,
+        TomlArray { Items: [.., TomlTable last] } => last,
+        _ => table.Add(key, new TomlTable(key.Position)),
+    });
 
     public override string ToString() =>
-        _entries.Count == 0 ? "{}" : $"{{ {string.Join(", ", _entries.Select(e => $"{TomlKey.Show(e.Key)} = {e.Value}"))} }}";
+        Entries.Count == 0 ? "{}" : $"{{ {string.Join(", ", Entries.Select(e => $"{TomlKey.Show(e.Key)} = {e.Value}"))} }}";
 }

@@ -6,16 +6,11 @@ namespace DEngine.Configuration.Toml;
 internal abstract class TomlValue(TomlPosition position)
 {
     public TomlPosition Position { get; } = position;
-
-    /// <summary>The value's type in words, such as "a string", for messages.</summary>
-    public abstract string KindName { get; }
 }
 
 internal sealed class TomlString(TomlPosition position, string value) : TomlValue(position)
 {
     public string Value { get; } = value;
-
-    public override string KindName => "a string";
 
     public override string ToString() => TomlText.Quote(Value);
 }
@@ -24,16 +19,12 @@ internal sealed class TomlInteger(TomlPosition position, long value) : TomlValue
 {
     public long Value { get; } = value;
 
-    public override string KindName => "an integer";
-
     public override string ToString() => Value.ToString(CultureInfo.InvariantCulture);
 }
 
 /// <summary>A value of a type that no field accepts. It is only used in messages, where it is shown as it was written.</summary>
-internal sealed class TomlUnusedKind(TomlPosition position, string kindName, string written) : TomlValue(position)
+internal sealed class TomlUnusedKind(TomlPosition position, string written) : TomlValue(position)
 {
-    public override string KindName => kindName;
-
     public override string ToString() => TomlText.Bare(written);
 }
 
@@ -41,18 +32,5 @@ internal sealed class TomlBoolean(TomlPosition position, bool value) : TomlValue
 {
     public bool Value { get; } = value;
 
-    public override string KindName => "a boolean";
-
     public override string ToString() => Value ? "true" : "false";
-}
-
-/// <summary>
-/// A placeholder for a value that could not be read. Its error is already in <see cref="TomlDocument.Errors"/>, so code that encounters it does not report
-/// another.
-/// </summary>
-internal sealed class TomlInvalid(TomlPosition position) : TomlValue(position)
-{
-    public override string KindName => "an unreadable value";
-
-    public override string ToString() => "?";
 }
