@@ -101,17 +101,24 @@ public sealed class LeadershipTests
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         EmbeddedEngine leader = await cluster.LeaderAsync();
-        await leader.Client.PutAsync("a", "1");
-        for (int i = 2; i < 50; i++)
-        {
-            await leader.Client.PutAsync("a", $"{i}");
-            Assert.Equal($"{i}", (await leader.Client.GetAsync("a", ReadConsistency.Lease))!.Value.ValueText);
-        }
+        await leader.Client.PutAsync("a", "old");
+
+        // On a busy machine the lease can lapse, and a read then waits for a round.
+        await Waiting.UntilAsync(async () => await ReadAsync() is ("old", IsImmediate: true));
 
         await leader.TransferLeadershipAsync();
         EmbeddedEngine next = await cluster.LeaderAsync();
+        Assert.Equal(("old", false), await ReadAsync());
         await next.Client.PutAsync("a", "new");
-        Assert.Equal("new", (await leader.Client.GetAsync("a", ReadConsistency.Lease))!.Value.ValueText);
+        Assert.Equal(("new", false), await ReadAsync());
+
+        // A synchronous get is served on the calling thread, without a message to any other node.
+        async Task<(string Value, bool IsImmediate)> ReadAsync()
+        {
+            long before = leader.Metrics.Requests.SynchronousGets(ReadConsistency.Lease);
+            string value = (await leader.Client.GetAsync("a", ReadConsistency.Lease))!.Value.ValueText;
+            return (value, leader.Metrics.Requests.SynchronousGets(ReadConsistency.Lease) > before);
+        }
     }
 
     private static async Task<LeaderInfo> FirstOfAsync(EmbeddedEngine engine, Func<LeaderChange, bool> wanted, CancellationToken cancellationToken)

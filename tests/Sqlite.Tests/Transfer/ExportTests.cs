@@ -1,3 +1,4 @@
+using DEngine.Protocol.Messages;
 using static DEngine.Sqlite.Tests.Transfer.ImportFolder;
 
 namespace DEngine.Sqlite.Tests.Transfer;
@@ -72,16 +73,19 @@ public sealed class ExportTests : IDisposable
     public async Task A_canceled_export_leaves_no_files_and_releases_the_database()
     {
         await using EmbeddedTestCluster cluster = await _folder.StartAsync();
-        await At(cluster).SendAsync(new Sql("UPDATE accounts SET note = zeroblob(16000000)"));
         using var cancellation = new CancellationTokenSource();
-        Task export = At(cluster).ExportAsync(Export, cancellationToken: cancellation.Token);
-        SpinWait.SpinUntil(() => export.IsCompleted || Directory.GetFileSystemEntries(_folder.PathOf("")).Length > 0);
-        await cancellation.CancelAsync();
+        using DatabaseSnapshotWriter snapshot = await DatabaseExport.CaptureAsync(At(cluster), ReadConsistency.Linearizable, CancellationToken.None);
+        IEnumerable<ReadOnlyMemory<byte>> pieces = DatabaseExport.PiecesOf(snapshot).Select(piece =>
+        {
+            Assert.NotEmpty(Directory.GetFileSystemEntries(_folder.PathOf("")));
+            Assert.True(At(cluster).Local.Files.Current.Readers.HasSnapshots);
+            cancellation.Cancel();
+            return piece;
+        });
 
-        // On a busy machine, the export can finish first.
-        Exception? failure = await Record.ExceptionAsync(() => export);
-        Assert.True(failure is null or OperationCanceledException, $"{failure}");
-        Assert.Equal(failure is null ? [Export] : [], Directory.GetFileSystemEntries(_folder.PathOf("")));
+        Assert.Throws<OperationCanceledException>(() => DatabaseExport.Write(pieces, Export, _folder.PathOf(""), cancellation.Token));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => At(cluster).ExportAsync(Export, cancellationToken: cancellation.Token));
+        Assert.Empty(Directory.GetFileSystemEntries(_folder.PathOf("")));
         await Waiting.UntilAsync(() => !At(cluster).Local.Files.Current.Readers.HasSnapshots);
     }
 }

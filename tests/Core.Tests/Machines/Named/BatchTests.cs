@@ -8,6 +8,7 @@ using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Services;
 
@@ -71,7 +72,7 @@ public sealed class BatchTests : IStateMachineObserver, IDisposable
 
     [Fact]
     public void A_request_from_the_network_cannot_hold_a_batch() =>
-        Assert.NotNull(new RequestLimits(new TxnRules(100, 100)).RejectionOf(EntryKind.Command, Batch(1).Fill(0, 0, 0).Span));
+        Assert.Equal(Rejection.Unreadable, new RequestLimits(new TxnRules(100, 100)).RejectionOf(EntryKind.Command, Batch(1).Fill(0, 0, 0).Span));
 
     [Fact]
     public void A_JSON_state_machine_applies_a_batch_from_before_its_application_was_rolled_back()

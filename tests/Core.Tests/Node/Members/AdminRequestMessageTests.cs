@@ -176,8 +176,9 @@ public sealed class AdminRequestMessageTests
         carrier.Tick(0);
         carrier.Own.Pass(Ms(600));
         carrier.Respond(N2, 50, AdminStatus.Confirming, token: 9);
-        carrier.Tick(0);
-        Assert.NotNull(request.Result);
+        Assert.Empty(carrier.Tick(0));
+        Assert.Equal(new AdminResult(new AdminResponse(AdminStatus.Confirming), MayHaveActed: false), request.Result);
+        Assert.Null(carrier.Wait);
     }
 
     private sealed class Carrier

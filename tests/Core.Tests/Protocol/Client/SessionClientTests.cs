@@ -134,7 +134,8 @@ public sealed class SessionClientTests
         Submit(1, TimeSpan.FromSeconds(1));
         while (_port.Completed.Count == 0)
         {
-            _client.OnResult(_port.Sent[^1].Attempt, CommandStatus.Overloaded, new Rejection(CommandStatus.Overloaded, RejectionCause.MemoryInUse).Encode(), _port.Now);
+            _client.OnResult(
+                _port.Sent[^1].Attempt, CommandStatus.Overloaded, new Rejection(CommandStatus.Overloaded, RejectionCause.MemoryInUse).Encode(), _port.Now);
             Tick(_client.NextDeadline!.Value - _port.Now);
         }
 
@@ -150,7 +151,8 @@ public sealed class SessionClientTests
         _port.Respond(_port.Sent[1].Attempt, CommandStatus.Unknown);
         Tick(Options.RetryInterval);
 
-        _client.OnResult(_port.Sent[^1].Attempt, CommandStatus.StorageFull, new Rejection(CommandStatus.StorageFull, RejectionCause.MemoryBudget).Encode(), _port.Now);
+        _client.OnResult(
+            _port.Sent[^1].Attempt, CommandStatus.StorageFull, new Rejection(CommandStatus.StorageFull, RejectionCause.MemoryBudget).Encode(), _port.Now);
 
         Assert.Equal([(1UL, OperationOutcome.Unknown)], _port.Completed);
     }

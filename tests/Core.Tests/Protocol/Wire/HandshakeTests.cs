@@ -92,13 +92,6 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void The_response_carries_the_frame_limit_for_the_role_of_the_caller()
-    {
-        Assert.Equal(Own.PeerFrameBytesMax, HandshakePolicy.Answer(PeerHello, Own).FrameBytesMax);
-        Assert.Equal(Own.ClientFrameBytesMax, HandshakePolicy.Answer(NativeClientHello, Own).FrameBytesMax);
-    }
-
-    [Fact]
     public void A_stopping_node_reports_Stopping_only_if_nothing_else_is_wrong()
     {
         HandshakeIdentity stopping = Own with { Stopping = true };

@@ -64,15 +64,31 @@ public sealed class MessageRoundTripTests
     }
 
     /// <summary>A message kind that the node does not handle would stop it.</summary>
-    [Theory]
-    [MemberData(nameof(Kinds))]
-    internal void A_node_handles_every_kind_of_peer_message(MessageKind kind)
+    [Fact]
+    public void A_node_handles_every_kind_of_peer_message()
     {
-        if (kind >= MessageKind.ClientCommand) return;
-        var reached = new HardState(0x0000020304050607, NodeId.None);
-        Node node = new LoneNode { OnSnapshotRequest = static _ => { } }.Start(voters: 3, start => start with { HardState = reached });
-        node.Deliver(new NodeId(2), default, Golden(kind).ToFrame(), TimeSpan.Zero);
-        node.Pump(TimeSpan.Zero);
+        // The sample messages of a leader have an older term than the node. The kinds that are not listed get no response.
+        Assert.Equal(
+            [
+                "PreVoteRequest: PreVoteResponse", "VoteRequest: VoteResponse", "AppendRequest: StaleTerm", "Heartbeat: StaleTerm", "SnapshotChunk: StaleTerm",
+                "ReadIndexRequest: ReadIndexResponse", "ForwardedCommand: ForwardedResult", "OrderRequest: OrderResponse",
+            ],
+            from kind in Enum.GetValues<MessageKind>()
+            where kind < MessageKind.ClientCommand
+            from response in ResponsesTo(kind)
+            select $"{kind}: {response}");
+
+        static IEnumerable<MessageKind> ResponsesTo(MessageKind kind)
+        {
+            var reached = new HardState(0x0000020304050607, NodeId.None);
+            var ports = new LoneNode { OnSnapshotRequest = static _ => { } };
+            Node node = ports.Start(voters: 3, start => start with { HardState = reached });
+            node.Deliver(new NodeId(2), default, Golden(kind).ToFrame(), TimeSpan.Zero);
+            node.Pump(TimeSpan.Zero);
+            ports.Persist(node, TimeSpan.Zero);
+            node.Pump(TimeSpan.Zero);
+            return ports.Sent.Select(frame => FrameFormat.KindOf(frame));
+        }
     }
 
     [Theory]

@@ -49,7 +49,10 @@ public sealed class DurableReplicaTests : IDisposable
         using MachineJob job = _replica.BeginJob(default)!;
         job.Finish();
         _replica.OnJobDone(job);
-        Assert.NotNull(_replica.Offer);
+
+        CopiedImage offer = _replica.Offer!;
+        Assert.True(offer.HasFile);
+        Assert.Equal(StateOf(StateBytes), offer.ReadPiece(offer.Count - 1));
     }
 
     [Fact]
@@ -159,27 +162,31 @@ public sealed class DurableReplicaTests : IDisposable
         _replica.OnSaveEnded(isSaved: false);
     }
 
+    private static byte[] StateOf(int bytes) => [1, .. new byte[bytes - 1]];
+
     private void RestoreIntoNewDirectory(int bytes)
     {
         IStateRestore restore = _replica.Code!.BeginRestore();
-        byte[] piece = new byte[bytes];
-        piece[0] = 1;
-        restore.Read(piece);
+        restore.Read(StateOf(bytes));
         _replica.Code.Restore(restore, appliedIndex: 0);
     }
 
-    /// <summary>Has space for one and a half copies of the state, and discards what is written.</summary>
+    /// <summary>Has space for one and a half copies of the state.</summary>
     private sealed class NearlyFullDisk : IImageFiles, IPieceFile
     {
+        private readonly List<byte[]> _pieces = [];
+
         public ISnapshotPieces? FindSnapshot(long index) => null;
 
         public IPieceFile CreateScratch(long expectedBytes) => expectedBytes <= StateBytes * 3 / 2 ? this : throw new DiskFullException("The disk is full.");
 
         public void Append(ReadOnlySpan<byte> piece)
         {
+            if (_pieces.Sum(written => written.Length) + piece.Length > StateBytes * 3 / 2) throw new DiskFullException("The disk is full.");
+            _pieces.Add(piece.ToArray());
         }
 
-        public byte[] Read(int number) => throw new NotSupportedException();
+        public byte[] Read(int number) => _pieces[number];
 
         public void Delete()
         {
