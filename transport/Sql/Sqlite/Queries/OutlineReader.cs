@@ -59,8 +59,8 @@ internal sealed class OutlineReader
 
     private static (long Rows, long Bytes)? Measure(SqliteConnection connection, string table)
     {
-        // Unlike table_xinfo, table_info leaves out generated columns, which may not be stored.
-        IEnumerable<string> totals = connection.Pragma("table_info", table, static row => $", total(octet_length({Connections.Quote(row.GetString(1))}))");
+        IEnumerable<string> totals = SchemaColumn.ReadAll(connection, table)
+            .Where(static column => !column.IsGenerated).Select(static column => $", total(octet_length({column.QuotedName}))");
         return connection.Select(
             $"SELECT count(*){string.Concat(totals)} FROM {Connections.Quote(table)}",
             static row => (row.GetInt64(0), (long)Enumerable.Range(1, row.FieldCount - 1).Sum(row.GetDouble)))[0];
@@ -73,7 +73,7 @@ internal sealed class OutlineReader
             .. from table in connection.Select("PRAGMA main.table_list", static row => (Name: row.GetString(1), Type: row.GetString(2)))
                where table is { Type: not "shadow", Name: not WriteConnection.ReceiptTable } && !table.Name.StartsWith("sqlite_", StringComparison.Ordinal)
                select new TableOutline(
-                   table.Name, table.Type, table.Type == "table" ? connection.Pragma("table_xinfo", table.Name, static row => row.GetString(1)) : [])
+                   table.Name, table.Type, table.Type == "table" ? SchemaColumn.ReadAll(connection, table.Name).ConvertAll(static column => column.Name) : [])
                {
                    Size = _sizes.TryGetValue(table.Name, out (long Rows, long Bytes) size) ? size : null,
                },

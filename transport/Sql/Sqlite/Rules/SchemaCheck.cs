@@ -57,8 +57,7 @@ internal static class SchemaCheck
     /// <param name="column">The name of the key column, or null for the primary key.</param>
     private static List<string>? FindSources(SqliteConnection connection, string table, string? column)
     {
-        List<(string Name, bool IsKey, bool IsGenerated)> columns = connection
-            .Pragma("table_xinfo", table, static row => (Name: row.GetString(1), IsKey: row.GetBoolean(5), IsGenerated: row.GetBoolean(6)))
+        List<SchemaColumn> columns = SchemaColumn.ReadAll(connection, table)
             .FindAll(candidate => column is null ? candidate.IsKey : column.Equals(candidate.Name, StringComparison.OrdinalIgnoreCase));
         return columns.Exists(static found => found.IsGenerated) ? null : columns.ConvertAll(static found => found.Name);
     }

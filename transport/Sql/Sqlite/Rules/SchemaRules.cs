@@ -37,7 +37,7 @@ internal static class SchemaRules
         HashSet<string> failed = new(StringComparer.OrdinalIgnoreCase);
         foreach (SchemaObject item in schema.OrderBy(static item => item.IsVirtual ? 0 : item.Type is "table" or "view" ? 1 : 2))
         {
-            if (failed.Contains(item.Table) || (item.Type == "table" && copy.Pragma("table_xinfo", item.Name, static _ => true).Count > 0)) continue;
+            if (failed.Contains(item.Table) || (item.Type == "table" && SchemaColumn.ReadAll(copy, item.Name).Count > 0)) continue;
             if (item.IsVirtual && WriteRules.FindModuleViolation(ModuleOf(item)) is { } violation) problems.Add(Describe(item, violation));
             else if (FindError(() => Create(copy, item)) is not { } error) created.Add(item);
             else Fail(item, error);
@@ -131,8 +131,8 @@ internal static class SchemaRules
 
         void CompileUpdate()
         {
-            List<string?> columns = copy.Pragma("table_xinfo", table.Name, static row => row.GetBoolean(6) ? null : Connections.Quote(row.GetString(1)));
-            CompileCommand($"UPDATE {name} SET {string.Join(", ", columns.OfType<string>().Select(static column => $"{column} = {column}"))}");
+            IEnumerable<SchemaColumn> columns = SchemaColumn.ReadAll(copy, table.Name).Where(static column => !column.IsGenerated);
+            CompileCommand($"UPDATE {name} SET {string.Join(", ", columns.Select(static column => $"{column.QuotedName} = {column.QuotedName}"))}");
         }
 
         static IEnumerable<string> Missing(List<string?> errors) => errors.OfType<string>().Where(IsMissingFeature).Select(Advise);

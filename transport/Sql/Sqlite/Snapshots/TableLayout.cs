@@ -7,7 +7,7 @@ namespace DEngine.Sqlite;
 /// <param name="Rowid">A name for the rowid that no column hides, or null for a WITHOUT ROWID table.</param>
 /// <param name="Columns">The columns, in the order of their declaration.</param>
 /// <param name="Order">The terms for ORDER BY that match the table's B-tree.</param>
-internal sealed record TableLayout(string Name, string? Rowid, List<TableLayout.Column> Columns, string[] Order)
+internal sealed record TableLayout(string Name, string? Rowid, List<SchemaColumn> Columns, string[] Order)
 {
     /// <summary>
     /// The tables that a snapshot does not contain as ordinary ones, as an SQL list. Of the planner's statistics, only sqlite_stat1 is replicated, because
@@ -15,16 +15,8 @@ internal sealed record TableLayout(string Name, string? Rowid, List<TableLayout.
     /// </summary>
     public const string SpecialTables = $"('sqlite_sequence', 'sqlite_stat2', 'sqlite_stat3', 'sqlite_stat4', '{WriteConnection.ReceiptTable}')";
 
-    /// <summary>The values are those of the column "hidden" in table_xinfo.</summary>
-    internal enum ColumnKind
-    {
-        Ordinary = 0,
-        Virtual = 2,
-        Stored = 3,
-    }
-
     /// <summary>Gets the quoted names of the generated columns that are not stored.</summary>
-    public IEnumerable<string> VirtualColumns => Columns.Where(static column => column.Kind == ColumnKind.Virtual).Select(static column => column.QuotedName);
+    public IEnumerable<string> VirtualColumns => Columns.Where(static column => !column.IsStored).Select(static column => column.QuotedName);
 
     /// <summary>
     /// Reads the names of the application's tables, including those in which virtual tables store their data, in the order of their creation.
@@ -38,8 +30,7 @@ internal sealed record TableLayout(string Name, string? Rowid, List<TableLayout.
     /// <exception cref="SqliteException">The table's rowids cannot be read.</exception>
     public static TableLayout Read(SqliteConnection connection, string table)
     {
-        List<Column> columns =
-            connection.Pragma("table_xinfo", table, static row => new Column(row.GetString(1), row.GetString(2), (ColumnKind)row.GetInt32(6)));
+        List<SchemaColumn> columns = SchemaColumn.ReadAll(connection, table);
 
         // Given the name of a table, index_xinfo returns rows only for a WITHOUT ROWID table. Its columns are seqno, cid, name, desc, coll and key.
         string[] key = [.. connection.Pragma("index_xinfo", table, static row => row.GetBoolean(5) ? TermOf(row) : null).OfType<string>()];
@@ -55,8 +46,7 @@ internal sealed record TableLayout(string Name, string? Rowid, List<TableLayout.
         $"{Connections.Quote(row.GetString(2))} COLLATE {Connections.Quote(row.GetString(4))}{(row.GetBoolean(3) ? " DESC" : "")}";
 
     /// <summary>Returns the columns whose values a snapshot contains, after the rowid.</summary>
-    public List<Column> SnapshotColumns(bool withStoredColumns) =>
-        Columns.FindAll(column => column.Kind == ColumnKind.Ordinary || (withStoredColumns && column.Kind == ColumnKind.Stored));
+    public List<SchemaColumn> SnapshotColumns(bool withStoredColumns) => Columns.FindAll(column => withStoredColumns ? column.IsStored : !column.IsGenerated);
 
     public string SelectSql(bool withStoredColumns) =>
         $"SELECT {string.Join(", ", NamesInRow(withStoredColumns))} FROM {Connections.Quote(Name)} ORDER BY {string.Join(", ", Order)}";
@@ -69,17 +59,4 @@ internal sealed record TableLayout(string Name, string? Rowid, List<TableLayout.
 
     private string[] NamesInRow(bool withStoredColumns) =>
         [.. Rowid is null ? [] : (string[])[Rowid], .. SnapshotColumns(withStoredColumns).Select(static column => column.QuotedName)];
-
-    internal sealed record Column(string Name, string Type, ColumnKind Kind)
-    {
-        public string QuotedName => Connections.Quote(Name);
-
-        /// <summary>Gets whether an insert converts 1.0 to 1, by SQLite's rules for the affinity of a declared type.</summary>
-        public bool PrefersIntegers => Has("INT") || (Type.Length > 0 && !Array.Exists(["CHAR", "CLOB", "TEXT", "BLOB", "REAL", "FLOA", "DOUB"], Has));
-
-        /// <summary>Gets whether the column has the affinity REAL, with which SQLite stores 1.0 as compactly as 1.</summary>
-        public bool PrefersReals => Type.Length > 0 && !PrefersIntegers && !Array.Exists(["CHAR", "CLOB", "TEXT", "BLOB"], Has);
-
-        private bool Has(string part) => Type.Contains(part, StringComparison.OrdinalIgnoreCase);
-    }
 }

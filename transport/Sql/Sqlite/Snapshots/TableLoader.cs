@@ -129,9 +129,8 @@ internal sealed partial class TableLoader : IDisposable
     {
         // Any other primary key of a table with rowids has an index.
         bool keyIsRowid = _table.Rowid is not null && !IndexBuilder.ReadIndexes(_connection, _table).Exists(static index => index.IsPrimaryKey);
-        List<string?> key = _connection.Pragma("table_info", _table.Name, static row => row.GetBoolean(5) ? row.GetString(1) : null);
         return _table.SnapshotColumns(withStoredColumns: true).Select(column =>
-            column.QuotedName + (keyIsRowid && key.Contains(column.Name) ? " INTEGER PRIMARY KEY" : column.PrefersReals ? " REAL" : ""));
+            column.QuotedName + (keyIsRowid && column.IsKey ? " INTEGER PRIMARY KEY" : column.PrefersReals ? " REAL" : ""));
     }
 
     /// <summary>Defines the table's columns with only what the value of a generated column depends on: types, collations and expressions.</summary>
@@ -140,7 +139,7 @@ internal sealed partial class TableLoader : IDisposable
         List<(string Name, SqlToken[] Expression)> generated =
             SchemaObject.ReadAll(_connection, _table.Name).First(static item => item.Type == "table").ReadGeneratedColumns();
         bool isStrict = _connection.Pragma("table_list", _table.Name, static row => row.GetBoolean(5))[0];
-        foreach (TableLayout.Column column in _table.Columns)
+        foreach (SchemaColumn column in _table.Columns)
         {
             _connection.Check(
                 raw.sqlite3_table_column_metadata(_connection.Handle, "main", _table.Name, column.Name, out _, out string collation, out _, out _, out _));
@@ -149,7 +148,7 @@ internal sealed partial class TableLoader : IDisposable
             bool isUntyped = column.Type.Length == 0 || (isStrict && column.Type.Equals("ANY", StringComparison.OrdinalIgnoreCase));
             string definition = $"{column.QuotedName} {(isUntyped ? "" : Connections.Quote(column.Type))} COLLATE {Connections.Quote(collation)}";
             yield return generated.Find(item => item.Name == column.Name).Expression is [var first, ..] expression
-                ? $"{definition} AS ({first.Sql[first.Start..expression[^1].End]}) {(column.Kind == TableLayout.ColumnKind.Stored ? "STORED" : "VIRTUAL")}"
+                ? $"{definition} AS ({first.Sql[first.Start..expression[^1].End]}) {(column.IsStored ? "STORED" : "VIRTUAL")}"
                 : definition;
         }
     }

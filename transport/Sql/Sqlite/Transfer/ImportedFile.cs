@@ -49,7 +49,7 @@ internal sealed class ImportedFile(ImportTarget target, string scratch, ImportPr
     private static List<string> RemoveReceipts(SqliteConnection connection)
     {
         // A copy of a node's own file has its receipts (the records of what it has applied), which mean nothing in another cluster.
-        if (connection.Pragma("table_info", WriteConnection.ReceiptTable, static row => row.GetString(1)) is ["number", "bytes"])
+        if (SchemaColumn.ReadAll(connection, WriteConnection.ReceiptTable) is [{ Name: "number" }, { Name: "bytes" }])
             connection.Run($"DROP TABLE {WriteConnection.ReceiptTable}");
         return connection.Select(
             $"SELECT type, name FROM sqlite_schema WHERE name = '{WriteConnection.ReceiptTable}' COLLATE NOCASE",

@@ -65,7 +65,7 @@ internal sealed class SchemaMatch(ImportTarget target, SqliteConnection file, st
         {
             objects.Add(new Part($"the {type} {name}", name == table ? null : $"the table {table}", isRequired));
             if (!hasColumns) continue;
-            objects.AddRange(connection.Pragma("table_xinfo", name, row => new Part($"the column {name}.{row.GetString(1)}", $"the table {name}", true)));
+            objects.AddRange(SchemaColumn.ReadAll(connection, name).Select(column => new Part($"the column {name}.{column.Name}", $"the table {name}", true)));
         }
 
         return objects;
