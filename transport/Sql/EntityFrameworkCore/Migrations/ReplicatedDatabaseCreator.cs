@@ -13,7 +13,7 @@ namespace DEngine.EntityFrameworkCore;
 internal sealed class ReplicatedDatabaseCreator(RelationalDatabaseCreatorDependencies dependencies, DataSourceConnection connection)
     : RelationalDatabaseCreator(dependencies)
 {
-    private const string OwnObjects = $"""FROM sqlite_schema WHERE name NOT LIKE 'sqlite\_%' ESCAPE '\' AND name <> '{WriteConnection.ReceiptTable}'""";
+    private const string OwnObjects = $"FROM sqlite_schema WHERE {SchemaObject.OfApplication}";
     private const string AnyTable = $"SELECT 1 {OwnObjects} AND type = 'table'";
 
     /// <summary>Views and virtual tables have no root page, and come first. A virtual table drops the tables that store it.</summary>

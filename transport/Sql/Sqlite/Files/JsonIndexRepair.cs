@@ -24,8 +24,7 @@ internal sealed class JsonIndexRepair
         {
             using SqliteConnection connection = IntegrityCheck.Open(path);
             List<string> suspects = JsonIndexes.Find(connection);
-            List<(string Name, string Table)> objects = connection.Select(
-                "SELECT name, tbl_name FROM sqlite_schema WHERE rootpage > 0", static row => (row.GetString(0), row.GetString(1)));
+            List<SchemaObject> objects = SchemaObject.ReadWhere(connection, "rootpage > 0");
             string[] indexed = [.. objects.Where(item => suspects.Contains(item.Name)).Select(static item => item.Table).Distinct()];
             List<string> mismatched = [.. indexed.SelectMany(table => IntegrityCheck.Verify(connection, table))];
             if (!suspects.FindAll(name => tryRebuild(name)).Exists(mismatched.Contains) && _checked != (path, index))

@@ -23,7 +23,7 @@ internal sealed class SqlHandlerRunner : IDisposable
     private readonly LegacySqlRunner _legacyRunner;
     private readonly Action<SqliteConnection, Func<bool>>? _addFunctions;
     private RuleSet _recordedRules;
-    private List<(string Name, string Sql)>? _fullTextTables;
+    private List<SchemaObject>? _fullTextTables;
     private List<SchemaObject>? _schemaBefore;
     private bool? _hasVirtualTables;
     private bool _isFullTextStateLoaded;
@@ -247,7 +247,7 @@ internal sealed class SqlHandlerRunner : IDisposable
         }
 
         if (!rules.LoadsFullTextState || _isFullTextStateLoaded) return;
-        foreach ((string table, _) in _fullTextTables ??= FullTextIndexes.ReadTables(_connection)) FullTextIndexes.LoadState(_connection, table);
+        foreach (SchemaObject table in _fullTextTables ??= FullTextIndexes.ReadTables(_connection)) FullTextIndexes.LoadState(_connection, table.Name);
         _isFullTextStateLoaded = true;
     }
 

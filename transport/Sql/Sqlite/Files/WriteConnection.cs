@@ -68,8 +68,7 @@ internal sealed class WriteConnection : IDisposable
 
             // Other programs can hold a lock briefly, for example the sqlite3 shell while it opens the database.
             raw.sqlite3_busy_timeout(_connection.Handle, 1000);
-            if (_connection.SelectNumber($"SELECT count(*) FROM sqlite_schema WHERE name = '{ReceiptTable}'") == 0)
-                throw SqliteErrors.Corrupted(path, "it has no table of receipts.");
+            if (SchemaObject.ReadWhere(_connection, "name = ?1", ReceiptTable).Count == 0) throw SqliteErrors.Corrupted(path, "it has no table of receipts.");
             SchemaVersion = (int)_connection.SelectNumber("PRAGMA user_version");
             CanShrink = _connection.SelectNumber("PRAGMA auto_vacuum") != 0;
             JsonIndexNames = JsonIndexes.Find(_connection);

@@ -40,7 +40,7 @@ internal sealed class DeferredKeys(SqliteConnection connection, OwnStatements ow
         return null;
     }
 
-    private bool AreDeclared() => connection.SelectNumber("SELECT count(*) FROM main.sqlite_schema WHERE type = 'table' AND sql LIKE '%DEFERRED%'") > 0;
+    private bool AreDeclared() => SchemaObject.ReadWhere(connection, "type = 'table' AND sql LIKE '%DEFERRED%'").Count > 0;
 
     private bool IsCountPositive()
     {

@@ -16,19 +16,18 @@ internal static partial class FullTextIndexes
     /// <exception cref="SqliteException">The migration must be rolled back.</exception>
     public static void Verify(SqliteConnection connection, MigrationChanges? changes, RuleSet rules)
     {
-        foreach ((string name, _) in ReadTables(connection).Where(table => changes is null
-            ? table.Sql.Contains("content", StringComparison.OrdinalIgnoreCase)
-            : IsAffected(connection, table.Name, table.Sql, changes)))
+        foreach (SchemaObject table in ReadTables(connection))
         {
+            if (changes is null ? !MayHaveContent(table) : !IsAffected(connection, table, changes)) continue;
             try
             {
-                RunCommand(connection, name, "integrity-check", "1");
+                RunCommand(connection, table.Name, "integrity-check", "1");
             }
             catch (SqliteException failure) when (SqliteErrors.IsSameOnEveryNode(failure))
             {
                 throw new SqliteException(
-                    $"The FTS5 index {name} does not match its content. End the migration with INSERT INTO {name} ({name}) VALUES ('rebuild'). "
-                        + failure.Message + rules.UpgradeAdvice,
+                    $"The FTS5 index {table.Name} does not match its content. "
+                        + $"End the migration with INSERT INTO {table.Name} ({table.Name}) VALUES ('rebuild'). {failure.Message}{rules.UpgradeAdvice}",
                     failure.SqliteErrorCode, failure.SqliteExtendedErrorCode);
             }
         }
@@ -37,7 +36,7 @@ internal static partial class FullTextIndexes
     /// <summary>Without stored values, an option that a rejected command has set would stay in effect on each node until that node restarts.</summary>
     public static void StoreDefaultOptions(SqliteConnection connection)
     {
-        foreach ((string name, _) in ReadTables(connection))
+        foreach (string name in ReadTables(connection).Select(static table => table.Name))
         {
             List<string> stored = connection.Select($"SELECT lower(k) FROM {Connections.Quote($"{name}_config")}", static row => row.GetString(0));
             foreach ((string option, string value) in DefaultOptions.Where(option => !stored.Contains(option.Name)))
@@ -46,18 +45,16 @@ internal static partial class FullTextIndexes
     }
 
     /// <summary>Reads the FTS5 tables. No other supported module has a shadow table with the suffix "_config".</summary>
-    public static List<(string Name, string Sql)> ReadTables(SqliteConnection connection) => connection.Select(
-        """
-        SELECT name, sql FROM sqlite_schema
-        WHERE type = 'table' AND rootpage = 0 AND name || '_config' IN (SELECT name FROM pragma_table_list WHERE type = 'shadow') ORDER BY rowid
-        """,
-        static row => (row.GetString(0), row.GetString(1)));
+    public static List<SchemaObject> ReadTables(SqliteConnection connection) => SchemaObject.ReadWhere(
+        connection, "type = 'table' AND rootpage = 0 AND name || '_config' IN (SELECT name FROM pragma_table_list WHERE type = 'shadow')");
+
+    public static bool MayHaveContent(SchemaObject table) => table.Sql.Contains("content", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>
     /// Returns whether a table stores the number of rows in each segment. FTS5 keeps the count of rows without any token in memory, even across commits, and
     /// adds it to the next segment. The option's shortest accepted prefix is "contentl".
     /// </summary>
-    public static bool CountsRows((string Name, string Sql) table) => table.Sql.Contains("contentl", StringComparison.OrdinalIgnoreCase);
+    public static bool CountsRows(SchemaObject table) => table.Sql.Contains("contentl", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>
     /// Makes FTS5 read the version number of a table's options. 'rebuild' and 'delete-all' store the number that the connection last saw, which is 0 for a new
@@ -75,13 +72,13 @@ internal static partial class FullTextIndexes
         }
     }
 
-    private static bool IsAffected(SqliteConnection connection, string name, string sql, MigrationChanges changes) =>
-        ContentOption().Matches(sql).Select(static match => Unquote(match.Groups[1].Value)).Any(content => content.Length > 0
-            && (changes.HasWrites(name) || changes.HasWrites(content) || !IsTable(connection, content)));
+    private static bool IsAffected(SqliteConnection connection, SchemaObject table, MigrationChanges changes) =>
+        ContentOption().Matches(table.Sql).Select(static match => Unquote(match.Groups[1].Value)).Any(content => content.Length > 0
+            && (changes.HasWrites(table.Name) || changes.HasWrites(content) || !IsTable(connection, content)));
 
     /// <summary>Any change can affect a view.</summary>
     private static bool IsTable(SqliteConnection connection, string name) =>
-        connection.Select("SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = ?1 COLLATE NOCASE", static _ => true, name).Count > 0;
+        SchemaObject.ReadWhere(connection, "type = 'table' AND name = ?1 COLLATE NOCASE", name).Count > 0;
 
     private static string Unquote(string name) => name[0] switch
     {

@@ -16,9 +16,8 @@ internal sealed class MigrationChanges
 
     public MigrationChanges(SqliteConnection connection)
     {
-        _existing = new(
-            connection.Select("SELECT name FROM sqlite_schema WHERE type = 'table'", static row => row.GetString(0)), StringComparer.OrdinalIgnoreCase);
-        _mayReplaceRows = connection.SelectNumber("SELECT count(*) FROM sqlite_schema WHERE sql LIKE '%REPLACE%'") > 0;
+        _existing = new(ReadTables(connection), StringComparer.OrdinalIgnoreCase);
+        _mayReplaceRows = SchemaObject.ReadWhere(connection, "sql LIKE '%REPLACE%'").Count > 0;
     }
 
     /// <summary>Gets whether the migration has not changed the schema or written any table.</summary>
@@ -65,8 +64,8 @@ internal sealed class MigrationChanges
     /// <summary>Returns whether a table or its columns were created, dropped or renamed, so that anything about it can differ.</summary>
     public bool IsReplaced(string table) => _replaced.Contains(table);
 
-    /// <summary>Call it when the statements have run, with the tables that exist then.</summary>
-    public void Complete(IEnumerable<string> tables) => _replaced.UnionWith(tables.Where(table => !_existing.Contains(table)));
+    /// <summary>Call it when the statements have run.</summary>
+    public void Complete(SqliteConnection connection) => _replaced.UnionWith(ReadTables(connection).Where(table => !_existing.Contains(table)));
 
     public bool HasNewColumns(string table) => IsReplaced(table) || _altered.Contains(table);
 
@@ -83,6 +82,9 @@ internal sealed class MigrationChanges
         IsReplaced(table) || _deleted.Contains(table) || IsUpdated(table, columns) || (_mayReplaceRows && HasWrites(table));
 
     private static HashSet<string> NewSet() => new(StringComparer.OrdinalIgnoreCase);
+
+    private static IEnumerable<string> ReadTables(SqliteConnection connection) =>
+        SchemaObject.ReadWhere(connection, "type = 'table'").Select(static table => table.Name);
 
     private bool IsUpdated(string table, IEnumerable<string>? columns) =>
         _updatedColumns.TryGetValue(table, out HashSet<string>? updated) && (columns is null || updated.Contains("ROWID") || updated.Overlaps(columns));

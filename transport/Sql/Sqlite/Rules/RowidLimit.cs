@@ -30,11 +30,8 @@ internal static class RowidLimit
     /// </summary>
     public static void AddTriggers(SqliteConnection connection)
     {
-        const string Sql = """
-            SELECT name FROM main.sqlite_schema
-            WHERE type = 'table' AND rootpage > 0 AND name NOT IN (SELECT tbl_name FROM temp.sqlite_schema) AND sql LIKE '%AUTOINCREMENT%'
-            """;
-        foreach (string table in connection.Select(Sql, static row => row.GetString(0)))
+        const string Condition = "type = 'table' AND rootpage > 0 AND name NOT IN (SELECT tbl_name FROM temp.sqlite_schema) AND sql LIKE '%AUTOINCREMENT%'";
+        foreach (string table in SchemaObject.ReadWhere(connection, Condition).Select(static item => item.Name))
         {
             if (TableLayout.Read(connection, table).Rowid is not { } rowid) continue;
 

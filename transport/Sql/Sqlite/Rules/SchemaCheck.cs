@@ -21,7 +21,7 @@ internal static class SchemaCheck
     public static void VerifyChanges(SqliteConnection connection, MigrationChanges changes)
     {
         List<TableLayout> tables = [.. TableLayout.ReadAll(connection)];
-        changes.Complete(connection.Select("SELECT name FROM sqlite_schema WHERE type = 'table'", static row => row.GetString(0)));
+        changes.Complete(connection);
         foreach (TableLayout table in tables)
         {
             // Preparing the check is enough to find a foreign key whose parent columns are no longer unique.

@@ -2,24 +2,28 @@ using Microsoft.Data.Sqlite;
 
 namespace DEngine.Sqlite;
 
-/// <summary>A table, index, view or trigger of the application, as sqlite_schema describes it.</summary>
+/// <summary>A table, index, view or trigger, as sqlite_schema describes it.</summary>
 /// <param name="Type">"table", "index", "view" or "trigger".</param>
 /// <param name="Name">The name of the object.</param>
 /// <param name="Table">The table or view that the object belongs to.</param>
-/// <param name="Sql">The statement that creates the object.</param>
+/// <param name="Sql">The statement that creates the object. It is empty for the index of a constraint.</param>
 /// <param name="IsVirtual">Whether the object is a virtual table.</param>
 internal sealed record SchemaObject(string Type, string Name, string Table, string Sql, bool IsVirtual)
 {
-    private const string SelectSql = $"""
-        SELECT type, name, tbl_name, sql, type = 'table' AND coalesce(rootpage, 0) = 0 FROM main.sqlite_schema
-        WHERE sql IS NOT NULL AND name NOT LIKE 'sqlite\_%' ESCAPE '\' AND name <> '{WriteConnection.ReceiptTable}'
-        """;
+    /// <summary>The condition that excludes the objects of SQLite and of the engine. EF Core's commands store it in the log.</summary>
+    public const string OfApplication = $"""name NOT LIKE 'sqlite\_%' ESCAPE '\' AND name <> '{WriteConnection.ReceiptTable}'""";
 
-    public static List<SchemaObject> ReadAll(SqliteConnection connection) => connection.Select($"{SelectSql} ORDER BY rowid", Read);
+    /// <summary>Reads the application's objects.</summary>
+    public static List<SchemaObject> ReadAll(SqliteConnection connection) => ReadWhere(connection, $"sql IS NOT NULL AND {OfApplication}");
 
     /// <summary>Reads a table with its indexes and triggers.</summary>
     public static List<SchemaObject> ReadAll(SqliteConnection connection, string table) =>
-        connection.Select($"{SelectSql} AND tbl_name = ?1 COLLATE NOCASE ORDER BY rowid", Read, table);
+        ReadWhere(connection, $"sql IS NOT NULL AND {OfApplication} AND tbl_name = ?1 COLLATE NOCASE", table);
+
+    /// <summary>Reads the objects whose rows in sqlite_schema meet a condition, in the order of their creation.</summary>
+    public static List<SchemaObject> ReadWhere(SqliteConnection connection, string condition, string? parameter = null) => connection.Select(
+        $"SELECT type, name, tbl_name, coalesce(sql, ''), type = 'table' AND coalesce(rootpage, 0) = 0 FROM sqlite_schema WHERE {condition} ORDER BY rowid",
+        static row => new SchemaObject(row.GetString(0), row.GetString(1), row.GetString(2), row.GetString(3), row.GetBoolean(4)), parameter);
 
     /// <summary>Finds the calls of functions, including nested ones. A view has none, because it need not be used by a command.</summary>
     public List<FunctionCall> FindCalls()
@@ -55,8 +59,6 @@ internal sealed record SchemaObject(string Type, string Name, string Table, stri
 
         return columns;
     }
-
-    private static SchemaObject Read(SqliteDataReader row) => new(row.GetString(0), row.GetString(1), row.GetString(2), row.GetString(3), row.GetBoolean(4));
 
     private static void AddCalls(List<FunctionCall> calls, ReadOnlySpan<SqlToken> tokens, bool isRepeatable)
     {

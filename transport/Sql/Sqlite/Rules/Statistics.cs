@@ -31,7 +31,7 @@ internal static class Statistics
     /// <summary>Completes a successful command or migration that can have changed the statistics.</summary>
     public static void Store(SqliteConnection connection)
     {
-        if (connection.SelectNumber("SELECT count(*) FROM sqlite_schema WHERE name = 'sqlite_stat1'") == 0) return;
+        if (SchemaObject.ReadWhere(connection, "name = 'sqlite_stat1'").Count == 0) return;
 
         // ANALYZE visits the tables and indexes in an order that depends on the connection's history, and only some builds of SQLite write sqlite_stat4.
         // The rows first move below all existing rowids, and then to 1, 2 and so on.

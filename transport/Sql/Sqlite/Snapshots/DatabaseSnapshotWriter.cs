@@ -137,17 +137,13 @@ internal sealed class DatabaseSnapshotWriter : IStateCapture
     /// <summary>The order of creation is kept, because it decides the order of triggers, and which of two equally good indexes a query uses.</summary>
     private IEnumerable<SnapshotRecordKind> WriteSchema(SqliteConnection connection)
     {
-        const string Sql = $"""
-            SELECT name, sql, type = 'table' AND rootpage = 0 FROM sqlite_schema
-            WHERE sql IS NOT NULL AND name NOT IN {TableLayout.SpecialTables} ORDER BY rowid
-            """;
-        foreach ((string name, string sql, bool isVirtual) in connection.Select(Sql, static row => (row.GetString(0), row.GetString(1), row.GetBoolean(2))))
+        foreach (SchemaObject item in SchemaObject.ReadWhere(connection, $"sql IS NOT NULL AND name NOT IN {TableLayout.SpecialTables}"))
         {
             // CREATE VIRTUAL TABLE would also create and fill the tables that hold its data, which the snapshot contains as ordinary tables.
-            yield return Statement(isVirtual ? "INSERT INTO sqlite_schema VALUES ('table', ?1, ?1, 0, ?2)" : sql);
-            if (!isVirtual) continue;
-            DatabaseSnapshotFormat.WriteText(_writer, name);
-            DatabaseSnapshotFormat.WriteText(_writer, sql);
+            yield return Statement(item.IsVirtual ? "INSERT INTO sqlite_schema VALUES ('table', ?1, ?1, 0, ?2)" : item.Sql);
+            if (!item.IsVirtual) continue;
+            DatabaseSnapshotFormat.WriteText(_writer, item.Name);
+            DatabaseSnapshotFormat.WriteText(_writer, item.Sql);
             yield return SnapshotRecordKind.Row;
         }
     }

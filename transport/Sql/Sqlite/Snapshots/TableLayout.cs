@@ -21,9 +21,8 @@ internal sealed record TableLayout(string Name, string? Rowid, List<SchemaColumn
     /// <summary>
     /// Reads the names of the application's tables, including those in which virtual tables store their data, in the order of their creation.
     /// </summary>
-    public static List<string> ReadNames(SqliteConnection connection) => connection.Select(
-        $"SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage > 0 AND name NOT IN {SpecialTables} ORDER BY rowid",
-        static row => row.GetString(0));
+    public static List<string> ReadNames(SqliteConnection connection) =>
+        SchemaObject.ReadWhere(connection, $"type = 'table' AND rootpage > 0 AND name NOT IN {SpecialTables}").ConvertAll(static table => table.Name);
 
     public static IEnumerable<TableLayout> ReadAll(SqliteConnection connection) => ReadNames(connection).Select(table => Read(connection, table));
 

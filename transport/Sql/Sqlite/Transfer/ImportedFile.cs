@@ -51,9 +51,8 @@ internal sealed class ImportedFile(ImportTarget target, string scratch, ImportPr
         // A copy of a node's own file has its receipts (the records of what it has applied), which mean nothing in another cluster.
         if (SchemaColumn.ReadAll(connection, WriteConnection.ReceiptTable) is [{ Name: "number" }, { Name: "bytes" }])
             connection.Run($"DROP TABLE {WriteConnection.ReceiptTable}");
-        return connection.Select(
-            $"SELECT type, name FROM sqlite_schema WHERE name = '{WriteConnection.ReceiptTable}' COLLATE NOCASE",
-            static row => $"The {row.GetString(0)} {row.GetString(1)} has a name that is reserved for DEngine. Rename it.");
+        return SchemaObject.ReadWhere(connection, "name = ?1 COLLATE NOCASE", WriteConnection.ReceiptTable)
+            .ConvertAll(static item => $"The {item.Type} {item.Name} has a name that is reserved for DEngine. Rename it.");
     }
 
     private string Describe(string problem) => $"{target.Source.Path}: {problem}";

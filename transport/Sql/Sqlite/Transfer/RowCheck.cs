@@ -37,11 +37,7 @@ internal sealed class RowCheck(SqliteConnection connection, ImportProgress progr
             Check(table, name => CheckValues(TableLayout.Read(connection, name), isCounted));
         }
 
-        foreach ((string table, string sql) in FullTextIndexes.ReadTables(connection))
-        {
-            if (sql.Contains("content", StringComparison.OrdinalIgnoreCase)) Check(table, CheckFullTextContent);
-        }
-
+        foreach (SchemaObject table in FullTextIndexes.ReadTables(connection).Where(FullTextIndexes.MayHaveContent)) Check(table.Name, CheckFullTextContent);
         if (tables.Exists(static table => table.Name == "sqlite_sequence")) Check("sqlite_sequence", _ => CheckCounters());
         return [.. _problems.Distinct(StringComparer.Ordinal)];
     }

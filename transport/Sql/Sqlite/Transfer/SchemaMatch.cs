@@ -55,16 +55,12 @@ internal sealed class SchemaMatch(ImportTarget target, SqliteConnection file, st
 
     private static List<Part> ReadObjects(SqliteConnection connection)
     {
-        const string Sql = $"""
-            SELECT type, name, tbl_name, type = 'table' AND rootpage > 0, type <> 'index' OR sql LIKE 'CREATE UNIQUE%' FROM sqlite_schema
-            WHERE name NOT LIKE 'sqlite\_%' ESCAPE '\' AND name <> '{WriteConnection.ReceiptTable}' ORDER BY rowid
-            """;
         List<Part> objects = [];
-        foreach ((string type, string name, string table, bool hasColumns, bool isRequired) in connection.Select(
-            Sql, static row => (row.GetString(0), row.GetString(1), row.GetString(2), row.GetBoolean(3), row.GetBoolean(4))))
+        foreach ((string type, string name, string table, string sql, bool isVirtual) in SchemaObject.ReadAll(connection))
         {
+            bool isRequired = type != "index" || sql.StartsWith("CREATE UNIQUE", StringComparison.OrdinalIgnoreCase);
             objects.Add(new Part($"the {type} {name}", name == table ? null : $"the table {table}", isRequired));
-            if (!hasColumns) continue;
+            if (type != "table" || isVirtual) continue;
             objects.AddRange(SchemaColumn.ReadAll(connection, name).Select(column => new Part($"the column {name}.{column.Name}", $"the table {name}", true)));
         }
 
