@@ -44,9 +44,9 @@ internal sealed class ImportFolder : IDisposable
             $"SELECT name, wr FROM pragma_table_list WHERE schema = 'main' AND type IN ('table', 'virtual') AND name NOT IN {Ours} ORDER BY name",
             static row => (row.GetString(0), row.GetBoolean(1))))
         {
-            List<string> columns = connection.Pragma("table_info", table, static row => $"quote({Connections.Quote(row.GetString(1))})");
+            List<string> columns = connection.Pragma("table_info", table, static row => $"quote({SqlText.Quote(row.GetString(1))})");
             string rowid = hasNoRowid || table == "sqlite_stat1" ? "0" : "rowid";
-            string rows = AnySql.Read(connection, $"SELECT {rowid}, {string.Join(", ", columns)} FROM {Connections.Quote(table)}");
+            string rows = AnySql.Read(connection, $"SELECT {rowid}, {string.Join(", ", columns)} FROM {SqlText.Quote(table)}");
             if (rows != "") lines.Add($"{table}: {string.Join(';', rows.Split(';').Order(StringComparer.Ordinal))}");
         }
 

@@ -39,9 +39,6 @@ internal static class Connections
     public static string ConnectionString(string path, SqliteOpenMode mode, string? vfs = null) =>
         new SqliteConnectionStringBuilder { DataSource = path, Mode = mode, Pooling = false, Vfs = vfs }.ToString();
 
-    /// <summary>Quotes an identifier.</summary>
-    public static string Quote(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
-
     public static void Configure(this SqliteConnection connection, int option, bool isEnabled) =>
         connection.Check(raw.sqlite3_db_config(connection.Handle, option, isEnabled ? 1 : 0, out _));
 
@@ -80,7 +77,7 @@ internal static class Connections
 
     /// <summary>Runs a pragma for a table or an index. A table of the application could hide the pragma's table-valued function.</summary>
     public static List<T> Pragma<T>(this SqliteConnection connection, string pragma, string name, Func<SqliteDataReader, T> map) =>
-        connection.Select($"PRAGMA main.{pragma}({Quote(name)})", map);
+        connection.Select($"PRAGMA main.{pragma}({SqlText.Quote(name)})", map);
 
     public static long SelectNumber(this SqliteConnection connection, string sql) => connection.Select(sql, static row => row.GetInt64(0))[0];
 

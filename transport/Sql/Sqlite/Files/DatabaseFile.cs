@@ -29,7 +29,7 @@ internal sealed class DatabaseFile : IDisposable
         _truncator = new WalTruncator(directory, Readers, Trial, settings.MaxWalBytes, Fail, warnings);
         Writer = new WriteConnection(directory, settings, _truncator, failedAttempt, jsonIndexRepair, Trial, writeLock);
         foreach (string index in Writer.JsonIndexNames)
-            warnings.Report($"The index {Connections.Quote(index)} is unreliable, so add a migration that drops it. {JsonIndexes.Reason}");
+            warnings.Report($"The index {SqlText.Quote(index)} is unreliable, so add a migration that drops it. {JsonIndexes.Reason}");
     }
 
     public DatabaseDirectory Directory { get; }

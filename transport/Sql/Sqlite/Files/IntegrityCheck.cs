@@ -106,7 +106,7 @@ internal sealed partial class IntegrityCheck(string path, DatabaseWarnings warni
         {
             connection.BeginRead();
             foreach (string index in Verify(connection, table))
-                warnings.Report($"The index {Connections.Quote(index)} in {path} does not match its rows. {JsonIndexes.Reason}");
+                warnings.Report($"The index {SqlText.Quote(index)} in {path} does not match its rows. {JsonIndexes.Reason}");
             connection.Run("COMMIT");
         }
         finally

@@ -49,6 +49,6 @@ internal static class LibraryChange
     /// <summary>The fifth column of index_list marks a partial index, and an expression has no name in index_info.</summary>
     private static bool HasComputedIndex(SqliteConnection connection, TableLayout table) =>
         connection.Pragma("index_list", table.Name, static row => (Name: row.GetString(1), IsPartial: row.GetBoolean(4))).Exists(index => index.IsPartial
-            || connection.Pragma("index_info", index.Name, row => row.IsDBNull(2) || table.VirtualColumns.Contains(Connections.Quote(row.GetString(2))))
+            || connection.Pragma("index_info", index.Name, row => row.IsDBNull(2) || table.VirtualColumns.Contains(SqlText.Quote(row.GetString(2))))
                 .Contains(true));
 }

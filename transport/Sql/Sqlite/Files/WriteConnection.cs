@@ -309,7 +309,7 @@ internal sealed class WriteConnection : IDisposable
     {
         try
         {
-            Write(() => _connection.Run($"REINDEX main.{Connections.Quote(name)}"));
+            Write(() => _connection.Run($"REINDEX main.{SqlText.Quote(name)}"));
             return true;
         }
         catch (IOException failure) when (failure is not StorageDamagedException)

@@ -148,7 +148,7 @@ public sealed class DEngineTransaction : DbTransaction
         if (_connection.Remote is { } remote)
         {
             string verb = action switch { StatementRole.Savepoint => "SAVEPOINT", StatementRole.Release => "RELEASE", _ => "ROLLBACK TO" };
-            await remote.ControlAsync(new(action, $"{verb} {Connections.Quote(savepointName)}"), blocks, cancellationToken).ConfigureAwait(false);
+            await remote.ControlAsync(new(action, $"{verb} {SqlText.Quote(savepointName)}"), blocks, cancellationToken).ConfigureAwait(false);
         }
         else if (action == StatementRole.Savepoint)
         {

@@ -62,7 +62,7 @@ internal sealed class OutlineReader
         IEnumerable<string> totals = SchemaColumn.ReadAll(connection, table)
             .Where(static column => !column.IsGenerated).Select(static column => $", total(octet_length({column.QuotedName}))");
         return connection.Select(
-            $"SELECT count(*){string.Concat(totals)} FROM {Connections.Quote(table)}",
+            $"SELECT count(*){string.Concat(totals)} FROM {SqlText.Quote(table)}",
             static row => (row.GetInt64(0), (long)Enumerable.Range(1, row.FieldCount - 1).Sum(row.GetDouble)))[0];
     }
 
@@ -79,7 +79,7 @@ internal sealed class OutlineReader
                },
         ];
         IEnumerable<string> migrations = tables.Where(static table => table.Columns.SequenceEqual(HistoryColumns)).SelectMany(table => connection.Select(
-            $"SELECT CAST(MigrationId AS TEXT) FROM {Connections.Quote(table.Name)} WHERE MigrationId NOTNULL", static row => row.GetString(0)));
+            $"SELECT CAST(MigrationId AS TEXT) FROM {SqlText.Quote(table.Name)} WHERE MigrationId NOTNULL", static row => row.GetString(0)));
         return new([.. tables.OrderBy(static table => table.Name, StringComparer.OrdinalIgnoreCase)], [.. migrations.Order(StringComparer.Ordinal)]);
     }
 

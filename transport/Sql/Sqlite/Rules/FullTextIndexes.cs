@@ -38,7 +38,7 @@ internal static partial class FullTextIndexes
     {
         foreach (string name in ReadTables(connection).Select(static table => table.Name))
         {
-            List<string> stored = connection.Select($"SELECT lower(k) FROM {Connections.Quote($"{name}_config")}", static row => row.GetString(0));
+            List<string> stored = connection.Select($"SELECT lower(k) FROM {SqlText.Quote($"{name}_config")}", static row => row.GetString(0));
             foreach ((string option, string value) in DefaultOptions.Where(option => !stored.Contains(option.Name)))
                 RunCommand(connection, name, option, value);
         }
@@ -64,7 +64,7 @@ internal static partial class FullTextIndexes
     {
         try
         {
-            connection.Run($"SELECT rowid FROM {Connections.Quote(table)}('\"\"') LIMIT 1");
+            connection.Run($"SELECT rowid FROM {SqlText.Quote(table)}('\"\"') LIMIT 1");
         }
         catch (SqliteException failure) when (SqliteErrors.IsSameOnEveryNode(failure))
         {
@@ -94,5 +94,5 @@ internal static partial class FullTextIndexes
     private static partial Regex ContentOption();
 
     private static void RunCommand(SqliteConnection connection, string table, string command, string value) =>
-        connection.Run($"INSERT INTO {Connections.Quote(table)} ({Connections.Quote(table)}, rank) VALUES ('{command}', {value})");
+        connection.Run($"INSERT INTO {SqlText.Quote(table)} ({SqlText.Quote(table)}, rank) VALUES ('{command}', {value})");
 }

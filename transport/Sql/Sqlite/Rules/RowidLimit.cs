@@ -38,7 +38,7 @@ internal static class RowidLimit
             // A trigger keeps its name when its table is renamed, so the table's name would not be unique.
             long number = connection.SelectNumber("SELECT coalesce(max(rowid), 0) + 1 FROM temp.sqlite_schema");
             connection.Run($"""
-                CREATE TEMP TRIGGER dengine_rowid_{number} BEFORE INSERT ON main.{Connections.Quote(table)}
+                CREATE TEMP TRIGGER dengine_rowid_{number} BEFORE INSERT ON main.{SqlText.Quote(table)}
                 WHEN new.{rowid} > {Max} BEGIN SELECT {Function}(); END
                 """);
         }
@@ -58,10 +58,10 @@ internal static class RowidLimit
         if (FindCopyTarget(sql) is not { } table) return false;
         const string Sql = "SELECT name FROM temp.sqlite_schema WHERE type = 'trigger' AND tbl_name = ?1 COLLATE NOCASE";
         if (connection.Select(Sql, static row => row.GetString(0), table) is not [var trigger]
-            || connection.SelectNumber($"SELECT EXISTS (SELECT 1 FROM main.{Connections.Quote(table)})") != 0
+            || connection.SelectNumber($"SELECT EXISTS (SELECT 1 FROM main.{SqlText.Quote(table)})") != 0
             || SchemaObject.ReadAll(connection, table).Exists(static item => item.Type == "trigger" || HasConflictClause(item.Sql)))
             return false;
-        connection.Run($"DROP TRIGGER temp.{Connections.Quote(trigger)}");
+        connection.Run($"DROP TRIGGER temp.{SqlText.Quote(trigger)}");
         return true;
     }
 
@@ -69,7 +69,7 @@ internal static class RowidLimit
     public static void RenewTriggers(SqliteConnection connection)
     {
         foreach (string trigger in connection.Select("SELECT name FROM temp.sqlite_schema WHERE type = 'trigger'", static row => row.GetString(0)))
-            connection.Run($"DROP TRIGGER temp.{Connections.Quote(trigger)}");
+            connection.Run($"DROP TRIGGER temp.{SqlText.Quote(trigger)}");
         AddTriggers(connection);
     }
 

@@ -25,7 +25,7 @@ internal static class SchemaCheck
         foreach (TableLayout table in tables)
         {
             // Preparing the check is enough to find a foreign key whose parent columns are no longer unique.
-            using (sqlite3_stmt check = connection.Prepare($"PRAGMA main.foreign_key_check({Connections.Quote(table.Name)})"))
+            using (sqlite3_stmt check = connection.Prepare($"PRAGMA main.foreign_key_check({SqlText.Quote(table.Name)})"))
             {
                 if (CanViolateForeignKey(connection, table.Name, changes) && raw.sqlite3_step(check) == raw.SQLITE_ROW) throw ForeignKeyViolation(table.Name);
                 connection.Check(raw.sqlite3_reset(check));
@@ -65,7 +65,7 @@ internal static class SchemaCheck
     /// <summary>ADD COLUMN does not compute a virtual column for the existing rows, but a restore does, and must not fail on them.</summary>
     private static void VerifyVirtualColumns(SqliteConnection connection, TableLayout table)
     {
-        foreach (string column in table.VirtualColumns) connection.SelectNumber($"SELECT count({column}) FROM {Connections.Quote(table.Name)}");
+        foreach (string column in table.VirtualColumns) connection.SelectNumber($"SELECT count({column}) FROM {SqlText.Quote(table.Name)}");
     }
 
     private static SqliteException ForeignKeyViolation(string table) =>

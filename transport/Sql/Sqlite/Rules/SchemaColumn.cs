@@ -5,7 +5,7 @@ namespace DEngine.Sqlite;
 /// <summary>A column of a table or view, with its declared type. <c>IsKey</c> means that it is part of the primary key.</summary>
 internal sealed record SchemaColumn(string Name, string Type, bool IsKey, bool IsGenerated, bool IsStored)
 {
-    public string QuotedName => Connections.Quote(Name);
+    public string QuotedName => SqlText.Quote(Name);
 
     /// <summary>Gets whether an insert converts 1.0 to 1, by SQLite's rules for the affinity of a declared type.</summary>
     public bool PrefersIntegers => Has("INT") || (Type.Length > 0 && !Array.Exists(["CHAR", "CLOB", "TEXT", "BLOB", "REAL", "FLOA", "DOUB"], Has));

@@ -96,7 +96,7 @@ internal static class SchemaRules
     /// <summary>SQLite compiles a table's defaults and triggers only as part of a statement that writes the table.</summary>
     private static IEnumerable<string> FindProblemsByCompiling(SqliteConnection copy, WriteRules rules, SchemaObject table)
     {
-        string name = Connections.Quote(table.Name);
+        string name = SqlText.Quote(table.Name);
         if (table.IsVirtual) return Missing([FindError(() => copy.Run($"SELECT * FROM {name}('a')"))]);
         List<string> violations = [];
         List<string?> errors =

@@ -4,10 +4,15 @@ using SQLitePCL;
 
 namespace DEngine.Sqlite;
 
-/// <summary>Examines the application's SQL before SQLite prepares it.</summary>
+/// <summary>Quotes names and text, and examines the application's SQL before SQLite prepares it.</summary>
 internal static partial class SqlText
 {
     private const string RollbackMessage = "ROLLBACK is not allowed, because commands share a transaction. Use ABORT, which rolls back the whole command.";
+
+    /// <summary>Quotes an identifier.</summary>
+    public static string Quote(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+
+    public static string Literal(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
 
     /// <summary>SQLite ends a statement at a NUL character, and Microsoft.Data.Sqlite would then loop forever on the rest.</summary>
     public static void RejectNul(string sql)

@@ -19,7 +19,7 @@ internal static class Statistics
         {
             try
             {
-                connection.Prepare($"SELECT 1 FROM {Connections.Quote(table.Name)}").Dispose();
+                connection.Prepare($"SELECT 1 FROM {SqlText.Quote(table.Name)}").Dispose();
             }
             catch (SqliteException failure) when (SqliteErrors.IsSameOnEveryNode(failure))
             {

@@ -19,7 +19,7 @@ internal sealed record TimeExpressions(string[] Functions, string[] Selects, boo
         string? rowid = TableLayout.Read(connection, table).Rowid;
         return new(
             [.. calls.Select(static call => call.Name).Distinct()],
-            [.. times.Distinct().Select(time => $"SELECT {time} FROM main.{Connections.Quote(table)}{(rowid is null ? "" : $" WHERE {rowid} = ?1")}")],
+            [.. times.Distinct().Select(time => $"SELECT {time} FROM main.{SqlText.Quote(table)}{(rowid is null ? "" : $" WHERE {rowid} = ?1")}")],
             rowid is not null);
     }
 

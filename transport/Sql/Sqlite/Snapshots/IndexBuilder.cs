@@ -25,11 +25,11 @@ internal static class IndexBuilder
             // A primary key has only stored values.
             if (!isUnique || isPrimaryKey)
             {
-                connection.Run($"REINDEX main.{Connections.Quote(index)}");
+                connection.Run($"REINDEX main.{SqlText.Quote(index)}");
                 continue;
             }
 
-            connection.Run($"CREATE INDEX {Twin} ON {Connections.Quote(table.Name)} {ReadKey(connection, table.Name, index)}");
+            connection.Run($"CREATE INDEX {Twin} ON {SqlText.Quote(table.Name)} {ReadKey(connection, table.Name, index)}");
             long own = RootPageOf(connection, index), twin = RootPageOf(connection, Twin);
             connection.ChangeSchema($"UPDATE sqlite_schema SET rootpage = {own + twin} - rootpage WHERE type = 'index' AND rootpage IN ({own}, {twin})");
             connection.Run($"DROP INDEX {Twin}");

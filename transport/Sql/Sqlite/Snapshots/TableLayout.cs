@@ -42,18 +42,18 @@ internal sealed record TableLayout(string Name, string? Rowid, List<SchemaColumn
 
     /// <summary>Returns the term for ORDER BY or CREATE INDEX that a row of index_xinfo describes.</summary>
     public static string TermOf(SqliteDataReader row) =>
-        $"{Connections.Quote(row.GetString(2))} COLLATE {Connections.Quote(row.GetString(4))}{(row.GetBoolean(3) ? " DESC" : "")}";
+        $"{SqlText.Quote(row.GetString(2))} COLLATE {SqlText.Quote(row.GetString(4))}{(row.GetBoolean(3) ? " DESC" : "")}";
 
     /// <summary>Returns the columns whose values a snapshot contains, after the rowid.</summary>
     public List<SchemaColumn> SnapshotColumns(bool withStoredColumns) => Columns.FindAll(column => withStoredColumns ? column.IsStored : !column.IsGenerated);
 
     public string SelectSql(bool withStoredColumns) =>
-        $"SELECT {string.Join(", ", NamesInRow(withStoredColumns))} FROM {Connections.Quote(Name)} ORDER BY {string.Join(", ", Order)}";
+        $"SELECT {string.Join(", ", NamesInRow(withStoredColumns))} FROM {SqlText.Quote(Name)} ORDER BY {string.Join(", ", Order)}";
 
     public string InsertSql(bool withStoredColumns)
     {
         string[] names = NamesInRow(withStoredColumns);
-        return $"INSERT INTO {Connections.Quote(Name)} ({string.Join(", ", names)}) VALUES ({string.Join(", ", names.Select(static _ => "?"))})";
+        return $"INSERT INTO {SqlText.Quote(Name)} ({string.Join(", ", names)}) VALUES ({string.Join(", ", names.Select(static _ => "?"))})";
     }
 
     private string[] NamesInRow(bool withStoredColumns) =>

@@ -82,8 +82,6 @@ internal sealed partial class TableLoader : IDisposable
     [GeneratedRegex("""^INSERT INTO "((?:[^"]|"")*)" \(""")]
     private static partial Regex InsertedTable();
 
-    private static string Literal(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
-
     /// <returns>False if the row needs the alias. SQLite checks all constraints before it writes anything, so the table is then unchanged.</returns>
     private bool TryInsert(BinaryReader row)
     {
@@ -117,8 +115,8 @@ internal sealed partial class TableLoader : IDisposable
             ? $"CREATE TABLE {Alias} ({columns}, PRIMARY KEY ({string.Join(", ", _table.Order)})) WITHOUT ROWID"
             : $"CREATE TABLE {Alias} ({columns})";
         _connection.ChangeSchema($"""
-            INSERT INTO sqlite_schema SELECT type, '{Alias}', '{Alias}', rootpage, {Literal(sql)}
-            FROM sqlite_schema WHERE type = 'table' AND name = {Literal(_table.Name)}
+            INSERT INTO sqlite_schema SELECT type, '{Alias}', '{Alias}', rootpage, {SqlText.Literal(sql)}
+            FROM sqlite_schema WHERE type = 'table' AND name = {SqlText.Literal(_table.Name)}
             """);
         _usesAlias = true;
         return _connection.Prepare((_table with { Name = Alias }).InsertSql(withStoredColumns: _hasAllValues));
@@ -146,7 +144,7 @@ internal sealed partial class TableLoader : IDisposable
 
             // ANY converts no value in a STRICT table, but would do so in the alias.
             bool isUntyped = column.Type.Length == 0 || (isStrict && column.Type.Equals("ANY", StringComparison.OrdinalIgnoreCase));
-            string definition = $"{column.QuotedName} {(isUntyped ? "" : Connections.Quote(column.Type))} COLLATE {Connections.Quote(collation)}";
+            string definition = $"{column.QuotedName} {(isUntyped ? "" : SqlText.Quote(column.Type))} COLLATE {SqlText.Quote(collation)}";
             yield return generated.Find(item => item.Name == column.Name).Expression is [var first, ..] expression
                 ? $"{definition} AS ({first.Sql[first.Start..expression[^1].End]}) {(column.IsStored ? "STORED" : "VIRTUAL")}"
                 : definition;

@@ -82,7 +82,7 @@ internal sealed class RowCheck(SqliteConnection connection, ImportProgress progr
     private void CheckForeignKeys(string table)
     {
         SortedDictionary<string, long> violations = new(StringComparer.Ordinal);
-        using sqlite3_stmt check = connection.Prepare($"PRAGMA main.foreign_key_check({Connections.Quote(table)})");
+        using sqlite3_stmt check = connection.Prepare($"PRAGMA main.foreign_key_check({SqlText.Quote(table)})");
         while (raw.sqlite3_step(check) == raw.SQLITE_ROW)
         {
             string parent = raw.sqlite3_column_text(check, 2).utf8_to_string();
@@ -102,7 +102,7 @@ internal sealed class RowCheck(SqliteConnection connection, ImportProgress progr
     {
         string[] lengths = [.. table.SnapshotColumns(withStoredColumns: true)
             .Select(static column => $"coalesce(octet_length({column.QuotedName}), 0) + {HeaderBytesPerValue}")];
-        string name = Connections.Quote(table.Name);
+        string name = SqlText.Quote(table.Name);
         (long rows, long rowid, long bytes) = connection.Select(
             $"SELECT count(*), coalesce(max({table.Rowid ?? "0"}), 0), coalesce(max({Sum(lengths)}), 0) FROM {name}",
             static row => (row.GetInt64(0), row.GetInt64(1), row.GetInt64(2)))[0];
@@ -118,7 +118,7 @@ internal sealed class RowCheck(SqliteConnection connection, ImportProgress progr
 
     private void CheckFullTextContent(string table)
     {
-        string name = Connections.Quote(table);
+        string name = SqlText.Quote(table);
         try
         {
             connection.Run($"INSERT INTO {name} ({name}, rank) VALUES ('integrity-check', 1)");
