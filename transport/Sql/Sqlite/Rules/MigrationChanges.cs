@@ -45,10 +45,10 @@ internal sealed class MigrationChanges
                 (_updatedColumns[first] = _updatedColumns.GetValueOrDefault(first) ?? NewSet()).Add(second ?? "");
                 break;
             case raw.SQLITE_ALTER_TABLE when second is not null:
-                (SqlText.HasKeyword(_statement, "RENAME|DROP") ? _replaced : _altered).Add(second);
+                (FrozenSqlPatterns.HasKeyword(_statement, "RENAME|DROP") ? _replaced : _altered).Add(second);
 
                 // The existing rows get the default value of a new foreign key.
-                if (SqlText.HasKeyword(_statement, "REFERENCES") && SqlText.HasKeyword(_statement, "DEFAULT|AS")) _inserted.Add(second);
+                if (FrozenSqlPatterns.HasKeyword(_statement, "REFERENCES") && FrozenSqlPatterns.HasKeyword(_statement, "DEFAULT|AS")) _inserted.Add(second);
                 break;
             case raw.SQLITE_CREATE_TABLE or raw.SQLITE_CREATE_VTABLE or raw.SQLITE_DROP_TABLE or raw.SQLITE_DROP_VTABLE:
                 _replaced.Add(first);

@@ -14,9 +14,9 @@ internal sealed class LegacySqlRunner(SqliteConnection connection, OwnStatements
     {
         if (scope == SqlScope.Command) return RunUnderRules(sql, arguments, rows, scope);
         int changes = 0;
-        foreach (string statement in SqlText.SplitStatements(sql))
+        foreach (string statement in FrozenSqlPatterns.SplitStatements(sql))
         {
-            changes += RunUnderRules(SqlText.QuoteAmbiguousName(statement), arguments, rows, scope);
+            changes += RunUnderRules(FrozenSqlPatterns.QuoteAmbiguousName(statement), arguments, rows, scope);
             RowidLimit.VerifyCounters(own);
             if (rules.TakeNeedForTriggers()) RowidLimit.AddTriggers(connection);
         }
@@ -50,7 +50,7 @@ internal sealed class LegacySqlRunner(SqliteConnection connection, OwnStatements
         SqliteCommand? command = _statements.Take(sql);
         try
         {
-            if (command is null) SqlText.VerifyLegacy(sql);
+            if (command is null) FrozenSqlPatterns.VerifyLegacy(sql);
             int changes = ReadAll(command ??= new SqliteCommand(sql, connection), arguments, rows);
             if (rules.Violation is not null) throw WriteRules.Reject(rules.Violation);
             _statements.Return(sql, command);

@@ -31,7 +31,7 @@ internal sealed class ScriptStatement
     /// <param name="listLengths">The number of values of each parameter that is a list.</param>
     public string Render(ReadOnlySpan<int> listLengths)
     {
-        if (_uses.Length == 0) return Kind is StatementKind.Schema or StatementKind.Recompute ? SqlText.QuoteAmbiguousName(Sql) : Sql;
+        if (_uses.Length == 0) return Kind is StatementKind.Schema or StatementKind.Recompute ? FrozenSqlPatterns.QuoteAmbiguousName(Sql) : Sql;
         Dictionary<Parameter, string> replacements = [];
         int next = 1, list = 0;
         foreach (Parameter parameter in Parameters)
