@@ -73,19 +73,12 @@ internal static partial class FullTextIndexes
     }
 
     private static bool IsAffected(SqliteConnection connection, SchemaObject table, MigrationChanges changes) =>
-        ContentOption().Matches(table.Sql).Select(static match => Unquote(match.Groups[1].Value)).Any(content => content.Length > 0
+        ContentOption().Matches(table.Sql).Select(static match => SqlText.Unquote(match.Groups[1].ValueSpan)).Any(content => content.Length > 0
             && (changes.HasWrites(table.Name) || changes.HasWrites(content) || !IsTable(connection, content)));
 
     /// <summary>Any change can affect a view.</summary>
     private static bool IsTable(SqliteConnection connection, string name) =>
         SchemaObject.ReadWhere(connection, "type = 'table' AND name = ?1 COLLATE NOCASE", name).Count > 0;
-
-    private static string Unquote(string name) => name[0] switch
-    {
-        '[' => name[1..^1],
-        '\'' or '"' or '`' => name[1..^1].Replace(new string(name[0], 2), name[..1], StringComparison.Ordinal),
-        _ => name,
-    };
 
     /// <summary>FTS5 also accepts an option's prefix, such as "cont".</summary>
     [GeneratedRegex(

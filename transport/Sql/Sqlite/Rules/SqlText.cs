@@ -12,6 +12,14 @@ internal static class SqlText
 
     public static string Literal(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
 
+    /// <summary>Returns a name or text without its quotes, if it has any.</summary>
+    public static string Unquote(ReadOnlySpan<char> token) => token switch
+    {
+        ['[', .. var name, _] => name.ToString(),
+        ['\'' or '"' or '`', .. var text, _] => text.ToString().Replace(new string(token[0], 2), token[..1].ToString(), StringComparison.Ordinal),
+        _ => token.ToString(),
+    };
+
     /// <summary>SQLite ends a statement at a NUL character, and Microsoft.Data.Sqlite would then loop forever on the rest.</summary>
     public static void RejectNul(string sql)
     {

@@ -22,9 +22,7 @@ internal readonly record struct SqlToken(string Sql, TokenKind Kind, int Start, 
     public ReadOnlySpan<char> Span => Sql.AsSpan(Start, End - Start);
 
     /// <summary>Gets the name or text, without its quotes.</summary>
-    public string Value => Kind is not (TokenKind.QuotedName or TokenKind.Text) || Span.Length < 2 ? Span.ToString()
-        : Span[0] == '[' ? Span[1..^1].ToString()
-        : Span[1..^1].ToString().Replace(new string(Span[0], 2), Span[..1].ToString(), StringComparison.Ordinal);
+    public string Value => SqlText.Unquote(Span);
 
     public bool Is(char symbol) => Kind == TokenKind.Symbol && Sql[Start] == symbol;
 

@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
@@ -13,7 +12,7 @@ namespace DEngine.Sqlite;
 /// and has no constraints either. A large table with indexes uses the alias too, because sorting an index once is much cheaper than inserting its keys in
 /// random order.
 /// </remarks>
-internal sealed partial class TableLoader : IDisposable
+internal sealed class TableLoader : IDisposable
 {
     /// <summary>Applications cannot use the prefix.</summary>
     private const string Alias = "sqlite_dengine_alias";
@@ -48,8 +47,8 @@ internal sealed partial class TableLoader : IDisposable
     }
 
     /// <returns>Null unless the statement of a snapshot inserts the rows of a table.</returns>
-    public static TableLoader? TryCreate(SqliteConnection connection, string sql) => InsertedTable().Match(sql) is { Success: true } match
-        ? new TableLoader(connection, TableLayout.Read(connection, match.Groups[1].Value.Replace("\"\"", "\"", StringComparison.Ordinal)), sql)
+    public static TableLoader? TryCreate(SqliteConnection connection, string sql) => sql.StartsWith("INSERT INTO \"", StringComparison.Ordinal)
+        ? new TableLoader(connection, TableLayout.Read(connection, SqlTokenizer.Read(sql).ElementAt(2).Value), sql)
         : null;
 
     public void Insert(BinaryReader row)
@@ -78,9 +77,6 @@ internal sealed partial class TableLoader : IDisposable
     }
 
     public void Dispose() => _insert.Dispose();
-
-    [GeneratedRegex("""^INSERT INTO "((?:[^"]|"")*)" \(""")]
-    private static partial Regex InsertedTable();
 
     /// <returns>False if the row needs the alias. SQLite checks all constraints before it writes anything, so the table is then unchanged.</returns>
     private bool TryInsert(BinaryReader row)
