@@ -1,13 +1,10 @@
-using System.Text;
-using System.Text.RegularExpressions;
-
 namespace DEngine.Sqlite;
 
 /// <summary>
 /// A user's database file, with its write-ahead log or rollback journal. SQLite never opens them, because even a read-only connection can create or change
 /// files next to a database, and cannot roll back a journal. It opens a copy instead, and recovers that as it would after a crash.
 /// </summary>
-internal sealed partial class SourceFiles(string path)
+internal sealed class SourceFiles(string path)
 {
     private static readonly string[] Suffixes = ["", "-wal", "-journal"];
 
@@ -49,17 +46,18 @@ internal sealed partial class SourceFiles(string path)
         }
     }
 
-    [GeneratedRegex(@"^\s*(?:--|/\*|(?:PRAGMA|BEGIN|CREATE|DROP|INSERT)\b)", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex StartOfScript();
+    private static bool StartsLikeScript(string text) =>
+        text.TrimStart() is ['-', '-', ..] or ['/', '*', ..] || SqlTokenizer.Read(text).FirstOrDefault().IsName("PRAGMA", "BEGIN", "CREATE", "DROP", "INSERT");
 
     private string? FindFormatProblem()
     {
-        using var reader = new StreamReader(Open(_path), Encoding.UTF8, detectEncodingFromByteOrderMarks: true);
+        // A strict decoder would throw on the binary part of a database's header.
+        using var reader = new StreamReader(Open(_path));
         char[] buffer = new char[256];
         ReadOnlySpan<char> start = buffer.AsSpan(0, reader.ReadBlock(buffer));
         return start.StartsWith("SQLite format 3\0", StringComparison.Ordinal) ? null
             : start.IsEmpty ? "The file is empty. Check the path, or start the cluster without an import."
-            : StartOfScript().IsMatch(start) ? "The file is an SQL script. Turn it into a database with `sqlite3 new.db < SCRIPT`, and import that."
+            : StartsLikeScript(start.ToString()) ? "The file is an SQL script. Turn it into a database with `sqlite3 new.db < SCRIPT`, and import that."
             : "The file is not a SQLite database. If it is encrypted or compressed, import a plain copy.";
     }
 
