@@ -149,6 +149,14 @@ public sealed partial class CommandTests
         Assert.Contains("IncludeFields", Assert.Throws<NotSupportedException>(() => new TupleHandlers()).Message, StringComparison.Ordinal);
 
     [Fact]
+    public void Two_commands_whose_names_differ_only_in_case_have_their_own_handlers()
+    {
+        using var replica = new Replica(new Handlers());
+        Assert.Equal(1, replica.Send(new Count("INSERT INTO kept VALUES (1)")));
+        Assert.Equal(-1, replica.Send(new LowercaseCount()));
+    }
+
+    [Fact]
     public void Older_code_runs_a_command_that_does_not_use_a_new_property_and_halts_on_one_that_does()
     {
         using var old = new Replica(new Handlers());
@@ -185,6 +193,9 @@ public sealed partial class CommandTests
 
     private sealed record Count(string Text) : ICommand<int>;
 
+    [MessageName("count")]
+    private sealed record LowercaseCount : ICommand<int>;
+
     [MessageName("Count")]
     private sealed record NewerCount(string Text, int Limit = 3, DateTime? Now = null) : ICommand<int>;
 
@@ -195,6 +206,7 @@ public sealed partial class CommandTests
         {
             AddMigration(2, (db, _) => db.Execute("INSERT INTO counts VALUES (?1)", db.Execute("CREATE TABLE counts (n); INSERT INTO counts VALUES (0)")));
             AddCommand<Count, int>((db, count, context) => db.Execute(count.Text));
+            AddCommand<LowercaseCount, int>((db, count, context) => -1);
             AddCommand<Misbehave, string>((db, command, context) =>
             {
                 db.Execute("INSERT INTO kept VALUES (1)");

@@ -1,3 +1,5 @@
+using DEngine.Protocol.Services;
+
 namespace DEngine.Core.StateMachine.Services;
 
 internal enum MessageRole : byte
@@ -33,6 +35,9 @@ internal class MessageType(string name, MessageRole role, MessageFormat format, 
 
     /// <summary>Whether the command never grows the state, so that it is accepted even when memory is low.</summary>
     public bool IsShrinking { get; set; }
+
+    /// <inheritdoc cref="NamePrefix.OfMessage"/>
+    public static string NameOf(Type type) => NamePrefix.OfMessage(type);
 }
 
 /// <summary>The outcome of a command.</summary>

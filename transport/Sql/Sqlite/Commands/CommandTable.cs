@@ -1,13 +1,16 @@
-using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using DEngine.Core.StateMachine.Json;
 using DEngine.Core.StateMachine.Locks;
+using DEngine.Core.StateMachine.Services;
 
 namespace DEngine.Sqlite;
 
 /// <summary>The commands that a database has registered. It is filled by the database's constructor, and can then be used from any thread.</summary>
-/// <remarks>The application's converters and constructors run under the invariant culture, as they do when a command is applied.</remarks>
+/// <remarks>
+/// Unlike in a service's <see cref="MessageTable"/>, names are case-sensitive, because a stored log can contain two that differ only in case. The
+/// application's converters and constructors run under the invariant culture, as they do when a command is applied.
+/// </remarks>
 internal sealed class CommandTable(JsonSerializerOptions? json)
 {
     private readonly JsonSerializerOptions _commandJson = MessageJson.ForCommands(json), _replyJson = MessageJson.ForReplies(json);
@@ -20,11 +23,7 @@ internal sealed class CommandTable(JsonSerializerOptions? json)
 
     public DatabaseCommandType Add<TCommand, TReply>(Func<DatabaseWriter, TCommand, DatabaseContext, TReply> handler)
     {
-        string name = typeof(TCommand).GetCustomAttribute<MessageNameAttribute>()?.Name ?? typeof(TCommand).Name;
-        if (name.Length is 0 or > 64 || !name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '_' or '-' or '.'))
-            throw new NotSupportedException(
-                $"\"{name}\" is not a valid command name. Give the type a [MessageName] of 1 to 64 letters, digits, '_', '-' and '.'.");
-
+        string name = MessageType.NameOf(typeof(TCommand));
         var type = new JsonCommandType(name, _commandJson.GetTypeInfo<TCommand>(), _replyJson.GetTypeInfo<TReply>(),
             (database, command, context) => handler(database, (TCommand)command, context));
         if (!_byName.TryAdd(name, type)) throw new ArgumentException($"A command with the name \"{name}\" is already registered.", nameof(handler));

@@ -15,7 +15,7 @@ internal sealed class JsonCommandType(
 {
     /// <summary>Whether the round-trip check can be skipped. It can for a long, an int or a bool, unless the application has its own converter.</summary>
     private readonly bool _isReplyAlwaysIntact = (replyContract.Type == typeof(long) || replyContract.Type == typeof(int) || replyContract.Type == typeof(bool))
-        && replyContract.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly;
+        && JsonOptions.IsOfSerializer(replyContract.Converter);
 
     private JsonRules CommandRules => field ??= MessageTolerance.RulesFor(contract) with { RejectsLocalTimes = true };
 
