@@ -11,6 +11,7 @@ namespace DEngine.Sqlite;
 internal static class SchemaRules
 {
     /// <summary>SQLite's messages for something that this build lacks. A trigger that only names a missing table is as valid here as in plain SQLite.</summary>
+    /// <remarks>SQLite has no codes for them. They decide whether a migration fails, so SqliteWordingTests pins them.</remarks>
     private static readonly string[] MissingFeatures =
         ["no such function", "unknown function", "no such collation", "no such tokenizer", "should this be a string literal"];
 
