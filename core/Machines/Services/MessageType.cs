@@ -1,5 +1,3 @@
-using DEngine.Protocol.Services;
-
 namespace DEngine.Core.StateMachine.Services;
 
 internal enum MessageRole : byte
@@ -35,9 +33,6 @@ internal class MessageType(string name, MessageRole role, MessageFormat format, 
 
     /// <summary>Whether the command never grows the state, so that it is accepted even when memory is low.</summary>
     public bool IsShrinking { get; set; }
-
-    /// <inheritdoc cref="NamePrefix.OfMessage"/>
-    public static string NameOf(Type type) => NamePrefix.OfMessage(type);
 }
 
 /// <summary>The outcome of a command.</summary>

@@ -26,7 +26,8 @@ internal static class AdminRequestText
             AdminStatus.NotHeard when response.Address is { } address =>
                 $"Node {node} does not respond to the leader at {address}: start it at that address, with the same cluster_id, and with a data directory that "
                 + "is empty or belongs to this cluster.",
-            AdminStatus.NotHeard when request.Kind == AdminRequestKind.Join => $"Node {node} does not respond to the leader: start it, and specify its address.",
+            AdminStatus.NotHeard when request.Kind == AdminRequestKind.Join =>
+                $"Node {node} does not respond to the leader: start it, and specify its address.",
             AdminStatus.NotHeard =>
                 $"Node {node} does not respond to the leader, or does not count toward the quorum: start it if it is down, and see {Status}.",
             AdminStatus.NotCaughtUp when request.Kind == AdminRequestKind.Transfer =>

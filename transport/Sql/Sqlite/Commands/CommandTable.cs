@@ -2,7 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using DEngine.Core.StateMachine.Json;
 using DEngine.Core.StateMachine.Locks;
-using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Services;
 
 namespace DEngine.Sqlite;
 
@@ -23,7 +23,7 @@ internal sealed class CommandTable(JsonSerializerOptions? json)
 
     public DatabaseCommandType Add<TCommand, TReply>(Func<DatabaseWriter, TCommand, DatabaseContext, TReply> handler)
     {
-        string name = MessageType.NameOf(typeof(TCommand));
+        string name = NamePrefix.OfMessage(typeof(TCommand));
         var type = new JsonCommandType(name, _commandJson.GetTypeInfo<TCommand>(), _replyJson.GetTypeInfo<TReply>(),
             (database, command, context) => handler(database, (TCommand)command, context));
         if (!_byName.TryAdd(name, type)) throw new ArgumentException($"A command with the name \"{name}\" is already registered.", nameof(handler));
