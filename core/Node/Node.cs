@@ -236,9 +236,8 @@ internal sealed partial class Node
             Checks =
             [
                 values,
-                new SessionCheck(_raft, Access),
+                new SessionCheck(Access),
                 _diskCheck = new DiskCheck(_raft, _freeSpace, _fullDisks, _pendingWrites, hasStore: _storeMaintenance is not null, Machines),
-                new LevelCheck(_raft, _storeMaintenance),
                 new MachineCheck(Id, _applier, _timer, backlog, Machines),
                 _quorum = new QuorumCheck(_raft, ports.Network),
                 _memoryCheck = new MemoryCheck(_applier, Memory, _saves, _freeSpace, _storeMaintenance),

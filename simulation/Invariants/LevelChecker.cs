@@ -14,8 +14,8 @@ namespace DEngine.Simulation.Invariants;
 
 /// <summary>
 /// Checks feature levels against the releases that the simulator actually started, not against what nodes report. The level never decreases along a log, and
-/// rises only to a level that all members have supported. Entries and snapshots use the level in effect. No node holds or skips past an entry that its release
-/// cannot read.
+/// rises only to a level that all members have supported. Entries and snapshots use the level in effect, and no command has a level that
+/// is not served. No node holds or skips past an entry that its release cannot read.
 /// </summary>
 internal sealed class LevelChecker(SafetyChecker checker)
 {
@@ -92,15 +92,6 @@ internal sealed class LevelChecker(SafetyChecker checker)
             throw new ViolationException($"LVL {node} writes a snapshot of level {capture.Level} up to {capture.Last}, where the cluster is at {level}");
     }
 
-    /// <summary>Returns the entry's command without the prefix that identifies its caller, or an empty span if the entry has no command.</summary>
-    private static ReadOnlySpan<byte> CommandIn(Entry entry)
-    {
-        if (entry.Kind != EntryKind.Command || !SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope)) return [];
-        ReadOnlySpan<byte> command = envelope.Command;
-        _ = CallerMark.Take(ref command);
-        return command;
-    }
-
     private void CheckNewEntry(NodeId leader, in Entry entry)
     {
         FeatureLevel level = entry.Stamp.Level;
@@ -111,23 +102,14 @@ internal sealed class LevelChecker(SafetyChecker checker)
         Membership? members = entry.Kind == EntryKind.Membership ? MembershipFormat.TryRead(entry.Payload.Span) : null;
         if (level < before || level != (members?.Level ?? (before == FeatureLevel.None ? level : before)))
             throw new ViolationException($"LVL {leader} appends {entry} of level {level} after an entry of level {before}");
-        if (level < FeatureLevel.Second && entry.Kind == EntryKind.Command
-            && SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope)
-            && (StoreCommand.IsIn(envelope.Command) || AccessCommand.IsIn(envelope.Command) || CallerMark.IsIn(envelope.Command)))
-        {
-            throw new ViolationException($"LVL {leader} appends {entry} at level {level}, which has no such store command");
-        }
-
-        if (level < FeatureLevel.Fourth && AccessCommand.TryRead(CommandIn(entry)) is { NamesService: true })
-            throw new ViolationException($"LVL {leader} appends {entry} at level {level}, which has no permissions on services");
-        if (level < FeatureLevel.Fifth && QuotaCommand.IsIn(CommandIn(entry)))
-            throw new ViolationException($"LVL {leader} appends {entry} at level {level}, which has no quotas");
+        if (level < FeatureLevel.OldestServed && entry.Kind is not (EntryKind.Noop or EntryKind.Membership))
+            throw new ViolationException($"LVL {leader} appends {entry} at level {level}, which it must raise first");
         if (members is null || level == before) return;
 
         // Only the voters form a cluster, at the newest level that all of them support.
         bool isForming = checker.Formed is null && before == FeatureLevel.None;
         FeatureLevel common = members.Members.ToArray().Where(member => member.IsVoter || !isForming)
-            .Min(member => _releases.GetValueOrDefault((member.Id, member.Incarnation), FeatureLevel.First));
+            .Min(member => _releases.GetValueOrDefault((member.Id, member.Incarnation), FeatureLevel.OldestServed));
         if (isForming ? level != common : level > common)
             throw new ViolationException($"LVL {leader} sets level {level} with {entry.Position}, but the releases of {members} have level {common} in common");
     }

@@ -81,8 +81,6 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
     /// <summary>Null unless the state machine is a database with a thread of its own.</summary>
     public LateResultChecker? LateResults => HasThread ? field ??= new(branches, () => ReplicaOf(branches.Current)) : null;
 
-    public bool HasLevelForBatches => branches.Current.LastIndex is > 0 and var last && branches.Current.EntryAt(last).Stamp.Level >= FeatureLevel.Fifth;
-
     /// <summary>Whether the releases of a hand-written state machine announce their builds.</summary>
     public bool AnnouncesBuilds => forms.AnnouncesBuilds && (own == Meter.Releases || own == Meter.Faults);
 
@@ -172,13 +170,10 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
         Reader.Inherit(old.Reader);
     }
 
-    /// <summary>
-    /// Generates a client's next command, or returns null for no command. A cluster below feature level 0.4 rejects service calls, so it gets few of them.
-    /// </summary>
+    /// <summary>Generates a client's next command, or returns null for no command.</summary>
     public byte[]? GenerateCommand(int client, Dice dice)
     {
-        bool isRejected = own.IsService && branches.Current.LastIndex is > 0 and var last && branches.Current.EntryAt(last).Stamp.Level < FeatureLevel.Fourth;
-        if ((isRejected || _commands >= own.FrequentCommandsMax) && dice.Next(8) != 0) return null;
+        if (_commands >= own.FrequentCommandsMax && dice.Next(8) != 0) return null;
         return ClientOf(client)?.Generate(dice, ReplicaOf(branches.Current).Machine) ?? own.MakeCommand(dice);
     }
 

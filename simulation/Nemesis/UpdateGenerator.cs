@@ -29,7 +29,8 @@ internal sealed class UpdateGenerator(RunPlan plan, SimulatedWorld world)
     /// An outdated node gets messages of the new level only if it is rolled back just as the level is raised. In these runs the operator therefore updates
     /// quickly, keeps asking for the new level, and rolls a follower back as soon as the leader has accepted that.
     /// </summary>
-    private readonly bool _forcesOutdatedNode = plan is { Faults.Updates: Updates.Rolling, IsForming: true } && plan.OldLevel == FeatureLevel.Fourth;
+    private readonly bool _forcesOutdatedNode =
+        plan is { Faults.Updates: Updates.Rolling, IsForming: true } && new RandomStreams(plan.Seed).Of(Concern.Programs, 3, 0).Chance(0.5);
     private long _turns;
     private TimeSpan _pausedUntil;
 
@@ -83,12 +84,12 @@ internal sealed class UpdateGenerator(RunPlan plan, SimulatedWorld world)
     {
         SimulatedNode? follower = Array.Find(world.Nodes.ToArray(), node => node is { Node: not null, IsLeader: false } && world.Members.IsMember(node.Id));
         if (follower is null) return;
-        world.Perform(new InstallStep(follower.Position, plan.OldLevel));
+        world.Perform(new InstallStep(follower.Position, FeatureLevel.OldestServed));
         world.Perform(new CrashStep(follower.Position, Unsynced.Stays, plan.Node.Raft.HeartbeatInterval));
         _pausedUntil = world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 4);
     }
 
-    private void RollBackRandomNode(ref DeterministicRandom random) => Install((int)random.Next(plan.NodeCount), plan.OldLevel, ref random);
+    private void RollBackRandomNode(ref DeterministicRandom random) => Install((int)random.Next(plan.NodeCount), FeatureLevel.OldestServed, ref random);
 
     private void Install(int node, FeatureLevel level, ref DeterministicRandom random)
     {

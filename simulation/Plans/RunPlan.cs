@@ -81,10 +81,8 @@ internal sealed record RunPlan
     /// <summary>The feature level of a cluster that was formed before the run, unless <see cref="OldNodes"/> limits it.</summary>
     internal FeatureLevel FormedLevel { get; init; } = FeatureLevel.Newest;
 
-    /// <summary>The number of nodes, the first ones, that begin with a release that supports only <see cref="OldLevel"/>.</summary>
+    /// <summary>The number of nodes, the first ones, that begin with the previous release.</summary>
     internal int OldNodes { get; init; }
-
-    internal FeatureLevel OldLevel { get; init; } = FeatureLevel.First;
 
     /// <summary>
     /// The nodes' preferred leaders. They apply only until the faults end, because the later phases expect leadership to move only when they request it.
@@ -118,7 +116,7 @@ internal sealed record RunPlan
     /// <summary>The feature level at which the cluster starts, unless its old nodes are updated before it forms.</summary>
     internal FeatureLevel InitialLevel => new[] { IsForming ? FeatureLevel.Newest : FormedLevel, FirstReleaseOf(0).Level }.Min();
 
-    internal NodeRelease FirstReleaseOf(int position) => position < OldNodes ? new NodeRelease(OldLevel) : NodeRelease.New;
+    internal NodeRelease FirstReleaseOf(int position) => position < OldNodes ? new NodeRelease(FeatureLevel.OldestServed) : NodeRelease.New;
 
     /// <summary>Whether leaders replace empty members automatically.</summary>
     internal bool ReplacesEmpty => Node.Raft.ReplaceEmptyAfter > TimeSpan.Zero;

@@ -39,7 +39,7 @@ internal static class FailureReport
         yield return $"nodes {plan.NodeCount}";
         if (!plan.Profile.IsNone) yield return $"profile {string.Join('+', plan.Profile.Features)}";
         if (plan.IsForming) yield return "new cluster";
-        if (plan.OldNodes > 0) yield return $"old nodes at feature level {plan.OldLevel}";
+        if (plan.OldNodes > 0) yield return "nodes of the previous release";
         if (plan.Faults.Updates != Updates.None) yield return "updates";
         if (plan.Spares > 0) yield return "spares";
         if (plan.Witnesses > 0) yield return "witnesses";

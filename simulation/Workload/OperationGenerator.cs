@@ -105,7 +105,7 @@ internal sealed class OperationGenerator(RunPlan plan, int client, StateMachineC
     {
         if (plan.Application.BatchPercent == 0) return null;
         DeterministicRandom random = _streams.Of(Concern.Batches, client, number);
-        if (!random.Chance(plan.Application.BatchPercent / (machineChecker is { HasLevelForBatches: false } ? 800.0 : 100.0))) return null;
+        if (!random.Chance(plan.Application.BatchPercent / 100.0)) return null;
         return [.. Enumerable.Range(0, (int)random.Between(2, random.Chance(0.9) ? 4 : 16)).SelectMany(_ => own.MakeCommand(dice))];
     }
 
@@ -116,7 +116,7 @@ internal sealed class OperationGenerator(RunPlan plan, int client, StateMachineC
             case ClientFunction.Add when plan.Machine is { } own:
                 var dice = new Dice(random.NextUInt64());
                 if (GenerateBatch(own, number, dice) is { } batch) return MachineDefinition.Escape(batch);
-                if (Load.Inputs.UsesAllOptions && AlarmService.IsDefinedBy(own) && machineChecker is { HasLevelForBatches: true } && dice.Next(3) == 0)
+                if (Load.Inputs.UsesAllOptions && AlarmService.IsDefinedBy(own) && machineChecker is not null && dice.Next(3) == 0)
                     return MachineDefinition.Escape(UnusualCallGenerator.Generate(dice));
                 return (machineChecker is null ? own.MakeCommand(dice) : machineChecker.GenerateCommand(client, dice)) is { } command
                     ? MachineDefinition.Escape(command)

@@ -37,7 +37,6 @@ internal sealed class SimulatedCredentials(RunPlan plan, int client, string user
     public static string? FindUnshared(SimulatedWorld world)
     {
         if (world.LeaderOr(-1) is not (>= 0 and var position) || world.Nodes[position].Node is not { CredentialSharing.Proofs.Count: > 0 } leader) return null;
-        if (leader.Raft.Membership.Level < Protocol.Identity.FeatureLevel.Third) return null;
         foreach (SimulatedNode node in world.Nodes)
         {
             if (!world.TakesPart(node) || node.IsWitness || world.Network.IsCut(position, node.Position) || node.Node is not { } follower) continue;

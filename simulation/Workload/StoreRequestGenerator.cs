@@ -80,7 +80,7 @@ internal sealed class StoreRequestGenerator(DeterministicRandom random, (long In
             OneOf(1, 2, 1000), OneOf(1, 100, 1 << 20)),
         4 => new StoreQuery.TimeOf(Revision()),
         5 when Rarely(0.3) => new StoreQuery.Ranges([.. Enumerable.Repeat(new RangeQuery(Key(), RangeOptions.Default), (4 * Limits!.OperationsMax) + Next(2))]),
-        _ => new StoreQuery.Users((AccessQueryKind)Next(7), OneOf(AccessGenerator.User, AccessGenerator.Role, "nobody")),
+        _ => new StoreQuery.Users(OneOf(Enum.GetValues<AccessQueryKind>()), OneOf(AccessGenerator.User, AccessGenerator.Role, "nobody")),
     };
 
     public WatchRequest Watch() => new(

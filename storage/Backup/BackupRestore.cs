@@ -59,7 +59,8 @@ internal static class BackupRestore
         Span<byte> header = stackalloc byte[SnapshotFormat.HeaderBytes];
         source.ReadExactly(header);
         source.Position -= header.Length;
-        return SnapshotPageConverter.IsNeeded(snapshot.Bytes, freeBytes, options) && !IsOld(source) && SnapshotFormat.LevelIn(header) >= FeatureLevel.Fifth;
+        return SnapshotPageConverter.IsNeeded(
+            snapshot.Bytes, freeBytes, options) && !IsOld(source) && EntryRules.Of(SnapshotFormat.LevelIn(header)).RecordsOrigin;
     }
 
     /// <summary>

@@ -85,7 +85,7 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
     {
         string[]? files = null;
         string missing = Read(machine, holdsLog: true, (applier, level, snapshots) =>
-            files = applier.Level >= FeatureLevel.Third ? Pages!.WriteCheckpoint(applier, level, snapshots) : null);
+            files = EntryRules.Of(applier.Level).HasCheckpoints ? Pages!.WriteCheckpoint(applier, level, snapshots) : null);
         return files is null ? null : (missing, files);
     }
 
@@ -141,7 +141,7 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
     /// <summary>Applies changes to users as additional entries. The backup begins a new lineage, so no other node has entries at those indexes.</summary>
     private static void Append(Applier applier, IReadOnlyList<AccessCommand> commands)
     {
-        var stamp = new EntryStamp(applier.Time, applier.Level > FeatureLevel.Second ? applier.Level : FeatureLevel.Second);
+        var stamp = new EntryStamp(applier.Time, EntryRules.Of(applier.Level).HasAccessControl ? applier.Level : FeatureLevel.Second);
         foreach (AccessCommand command in commands)
             _ = applier.Apply(
                 new Entry(applier.Applied with { Index = applier.AppliedIndex + 1 }, EntryKind.Command, RootAccount.PayloadOf(command), stamp), out _);

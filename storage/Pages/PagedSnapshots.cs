@@ -104,7 +104,7 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
     /// be a full one. Each portion has its own free space check.
     /// </remarks>
     public void BeginWrite(LogPosition last, FeatureLevel level = default) =>
-        snapshots.BeginWrite(last, level, isSmall: store is not null && level >= FeatureLevel.Third);
+        snapshots.BeginWrite(last, level, isSmall: store is not null && EntryRules.Of(level).HasCheckpoints);
 
     public void Write(SnapshotSection section, ReadOnlySpan<byte> piece)
     {

@@ -91,7 +91,7 @@ internal sealed class SnapshotPageConverter : IDisposable
         {
             SnapshotReader reader = SnapshotReader.Open(snapshot);
             return reader.TryRead(out SnapshotSection first, out _)
-                && reader.Level >= (first == SnapshotSection.Membership ? FeatureLevel.Third : FeatureLevel.Fifth);
+                && (first == SnapshotSection.Membership ? EntryRules.Of(reader.Level).HasCheckpoints : EntryRules.Of(reader.Level).RecordsOrigin);
         }
         catch (InvalidDataException)
         {

@@ -8,7 +8,7 @@ using DEngine.Server.Tests.Torture;
 if (args is [BlockedPool.Verb, string part, string directory]) return BlockedPool.Run(part, directory);
 if (args is [RejectionTests.ThrowingVerb, string file, _, .. var command]) return await RejectionTests.RunThrowingAsync(file, command);
 if (args is [FatalExitTests.Verb, string trigger, _, .. var start]) return await FatalExitTests.RunAsync(trigger, start);
-if (args is [ServiceOnFullDiskTests.Verb, string volume, string level, string cause]) return await ServiceOnFullDiskTests.ServeAsync(volume, level, cause);
+if (args is [ServiceOnFullDiskTests.Verb, string volume, string cause]) return await ServiceOnFullDiskTests.ServeAsync(volume, cause);
 if (args is [FuzzCommand.WorkerVerb, string target]) return FuzzCommand.Serve(target);
 if (args is ["fuzz", string output, string duration, .. var targets]) return FuzzCommand.Run(output, duration, targets);
 if (args is [Application.Verb, string config]) return await Application.ServeAsync(config);

@@ -18,6 +18,23 @@ public sealed partial class SourceTests
     }
 
     [Fact]
+    public void Only_the_named_rules_codecs_and_the_upgrade_compare_feature_levels()
+    {
+        Findings.MustBeExcepted(
+            from file in Repository.Sources
+            where file.Path.Split('/')[0] is "core" or "storage" or "transport" && LevelComparison().IsMatch(file.Only(Part.Code))
+            select new Finding(file.Path, "compares a feature level with a numbered one"),
+            "A comparison says neither what differs nor whether it can be deleted. Give the rule a name and a reason in EntryRules.",
+            new Excepted("core/Protocol/Log/EntryRules.cs", "the rules for entries"),
+            new Excepted("transport/Sql/Sqlite/Rules/RuleSet.cs", "the rules for SQL"),
+            new Excepted("core/Consensus/Members/MembershipFormat.cs", "a codec"),
+            new Excepted("core/Machines/Control/MachineStep.cs", "a codec"),
+            new Excepted("core/Protocol/Wire/Bodies/EntryHeader.cs", "a codec"),
+            new Excepted("core/Protocol/Wire/Handshake/HandshakePolicy.cs", "recognizes the previous release"),
+            new Excepted("core/Consensus/Raft/RaftOptions.cs", "checks the range of an option"));
+    }
+
+    [Fact]
     public void No_line_is_longer_than_160_columns()
     {
         Findings.MustBeExcepted(
@@ -129,6 +146,9 @@ public sealed partial class SourceTests
         from file in Repository.Sources
         from match in pattern.Matches(file.Only(part))
         select new Finding(file.Path, $"line {file.LineOf(match.Index)}: {match.Value.Trim()}");
+
+    [GeneratedRegex(@"(?<!=)[<>]=? \(?FeatureLevel\.(First|Second|[A-Z]\w*(rd|th))\b")]
+    private static partial Regex LevelComparison();
 
     [GeneratedRegex(@"^///   .*  ([A-Z][\w.]+(?:, [\w.]+)*)$", RegexOptions.Multiline)]
     private static partial Regex RuleRow();

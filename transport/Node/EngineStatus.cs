@@ -162,8 +162,7 @@ public sealed record EngineMember
 
     /// <summary>
     /// Gets whether the member is in this node's <c>cluster.preferred_leaders</c>: null if it is not, and otherwise "preferred". A leader that is not preferred
-    /// itself reports why it still leads instead: "waiting", "suspended", "not_voter", "unreachable", "storage_full", "behind", "state_machine_unavailable" or
-    /// "feature_level_too_low".
+    /// itself reports why it still leads instead: "waiting", "suspended", "not_voter", "unreachable", "storage_full", "behind" or "state_machine_unavailable".
     /// </summary>
     public string? Preference { get; init; }
 

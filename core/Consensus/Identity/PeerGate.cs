@@ -80,7 +80,7 @@ internal sealed class PeerGate(TimeSpan silence)
         info.At = now;
         info.AskedAt = null;
         info.Next = default;
-        if (info.Stamp != sender) (info.Stamp, info.Level, Changes) = (sender, sender.Incarnation.Level, Changes + 1);
+        if (info.Stamp != sender) (info.Stamp, Changes) = (sender, Changes + 1);
         return isResponse && !known.IsNone && known != sender.Directory ? SenderCheckResult.OtherDirectory : SenderCheckResult.Admitted;
     }
 
@@ -126,11 +126,6 @@ internal sealed class PeerGate(TimeSpan silence)
     /// <summary>Returns the latest directory stamp that <see cref="CheckSender"/> has recorded for a peer, or the default if there is none.</summary>
     public ref readonly DirectoryStamp StampOf(NodeId peer) => ref InfoOf(peer).Stamp;
 
-    /// <summary>Returns the feature level of a peer's release, even if the peer has only sent a handshake, or none if it is unknown.</summary>
-    public FeatureLevel LevelOf(NodeId peer) => InfoOf(peer).Level;
-
-    public void OnHandshake(NodeId from, FeatureLevel level) => InfoOf(from).Level = level;
-
     /// <summary>Records that a peer has been sent a request to which it must respond.</summary>
     public void OnAsked(NodeId peer, TimeSpan now) => InfoOf(peer).AskedAt ??= now;
 
@@ -151,9 +146,6 @@ internal sealed class PeerGate(TimeSpan silence)
 
         /// <summary>A newer incarnation that has been seen since that frame, and is not admitted yet.</summary>
         public Incarnation Next;
-
-        /// <summary>The peer's feature level, from its last handshake or the last change of its stamp, whichever came later.</summary>
-        public FeatureLevel Level;
     }
 
     private readonly record struct Rejections(DirectoryStamp Sender, TimeSpan Since, TimeSpan Latest, bool IsReported);

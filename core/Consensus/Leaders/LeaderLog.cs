@@ -15,10 +15,23 @@ internal sealed class LeaderLog(RaftState state, ILeaderHost host, Timekeeper ti
     /// <summary>The index of the newest entry in which this leader has recorded the date.</summary>
     private long _datedIndex;
 
+    /// <summary>The index of the entry in which this leader has raised an old feature level, or 0 if there is none.</summary>
+    private long _raisedIndex;
+
     public long Term => term;
 
     /// <summary>Whether an entry of this term is committed. Until then, the leader does not know how much of its log is committed (paper §8).</summary>
     public bool HasCommittedInTerm => state.Commitment.HasCommittedInTerm;
+
+    /// <summary>
+    /// Whether the cluster has the data of an older release, so that this leader must raise the feature level before it accepts a command (Z14). A test's
+    /// node that writes such data, or has no data directory, is exempt.
+    /// </summary>
+    public bool HasOldLevel => state.Membership.Level < FeatureLevel.OldestServed
+        && !state.Membership.IsInitial && host.Stamp.Incarnation.Level >= FeatureLevel.OldestServed;
+
+    /// <summary>Whether reads may be confirmed, which also waits until the raise of an old feature level is committed.</summary>
+    public bool MayServeReads => HasCommittedInTerm && !HasOldLevel && state.CommitIndex >= _raisedIndex;
 
     /// <summary>Holds back the newest client writes for a moment, so that they are stored and sent in one batch.</summary>
     public WriteGathering Gathering { get; } = new(state.Log, state.Options.GatherInterval);
@@ -43,12 +56,15 @@ internal sealed class LeaderLog(RaftState state, ILeaderHost host, Timekeeper ti
         return position;
     }
 
+    /// <summary>Records that the last entry has raised an old feature level.</summary>
+    public void OnOldLevelRaised() => _raisedIndex = state.Log.LastIndex;
+
     /// <summary>
     /// Starts a periodic comparison of the recorded date with the voters' clocks. Returns false if none is due, or the last date is not committed yet.
     /// </summary>
     public bool TryBeginDateCheck()
     {
-        if (state.Now < _nextDateCheckAt || state.Membership.Level < FeatureLevel.Fourth || state.CommitIndex < _datedIndex) return false;
+        if (state.Now < _nextDateCheckAt || !EntryRules.Of(state.Membership.Level).HasDates || state.CommitIndex < _datedIndex) return false;
         _nextDateCheckAt = state.Now + (state.Options.HeartbeatInterval / 2);
         return true;
     }

@@ -65,7 +65,7 @@ internal sealed class LeaderReads(RaftState state, LeaderLog log, ProgressTracke
     /// <inheritdoc cref="RaftNode.HoldsLeaseAt"/>
     public bool HoldsLeaseAt(TimeSpan instant)
     {
-        if (!log.HasCommittedInTerm || transfer.IsInProgress) return false;
+        if (!log.MayServeReads || transfer.IsInProgress) return false;
         return state.IsAlone || (_lease.Until is { } until && instant < until);
     }
 
@@ -77,7 +77,7 @@ internal sealed class LeaderReads(RaftState state, LeaderLog log, ProgressTracke
     public bool IsEndorsed(NodeId from, in ReadIndexRequest request)
     {
         if (request.Endorsement is not { } endorsement) return false;
-        if (endorsement.Term != log.Term || !log.HasCommittedInTerm) return false;
+        if (endorsement.Term != log.Term || !log.MayServeReads) return false;
         bool counts = followers.Find(from) is { Counts: true } follower && follower.Identity == endorsement.Directory && !state.IsOutdated(from);
         return counts && followers.IsQuorumWith(from, state.Membership);
     }
@@ -85,7 +85,7 @@ internal sealed class LeaderReads(RaftState state, LeaderLog log, ProgressTracke
     /// <summary>Renews the tenure from the latest confirmed round. Returns when it ends, or null if the leader has no tenure now.</summary>
     public TimeSpan? RenewTenure(TimeSpan now)
     {
-        if (!log.HasCommittedInTerm) return null;
+        if (!log.MayServeReads) return null;
         if (state.MembershipIndex > state.CommitIndex) return _tenure.Until(now);
         if (state.IsAlone) _tenure.Renew(now, ShortestElectionTimeout);
         else if (state.Rounds.TryGetStart(ConfirmedRound, out TimeSpan confirmedAt)) _tenure.Renew(confirmedAt, ShortestElectionTimeout);
@@ -120,7 +120,7 @@ internal sealed class LeaderReads(RaftState state, LeaderLog log, ProgressTracke
     /// <summary>Gives the reads of confirmed rounds their index. They also wait until an entry of this term is committed (R2, BUGS R2).</summary>
     public void Confirm()
     {
-        if (log.HasCommittedInTerm) state.Reads.Confirm(ConfirmedRound, state.CommitIndex);
+        if (log.MayServeReads) state.Reads.Confirm(ConfirmedRound, state.CommitIndex);
     }
 
     /// <summary>Ends the lease because the quorums have changed. Only a round that starts after the change can renew it (R3).</summary>

@@ -69,6 +69,8 @@ internal sealed class LeaderState
 
     public SuccessorPolicy Successors { get; }
 
+    public bool TakesProposals => !_transfer.IsInProgress && !_log.HasOldLevel;
+
     /// <inheritdoc cref="LeaderLog.HasCommittedInTerm"/>
     public bool HasCommittedInTerm => _log.HasCommittedInTerm;
 
@@ -113,7 +115,7 @@ internal sealed class LeaderState
     public bool Propose(EntryKind kind, ReadOnlyMemory<byte> payload, out LogPosition position)
     {
         position = default;
-        if (_transfer.IsInProgress) return false;
+        if (!TakesProposals) return false;
         _replicator.OnProposed();
         position = _log.Append(kind, payload);
         return true;
@@ -264,6 +266,7 @@ internal sealed class LeaderState
     /// <summary>Adds to <see cref="Effects"/> what the inputs of this pass have produced: entries, confirmation rounds and the commit index.</summary>
     public void FinishPass()
     {
+        Members.RaiseOldLevel();
         Members.RecordDirectories();
         if (_transfer.IsInProgress) Gathering.Release(_state.Effects.Persist, _state.Now);
         else Gathering.EndPass(_state.Effects.Persist, _state.Now);

@@ -16,15 +16,10 @@ internal sealed class MembershipChanger(
     RaftState state, ILeaderHost host, LeaderLog log, ProgressTracker followers, LeaderReads reads, LeadershipTransfer transfer, Timekeeper time)
 {
     /// <summary><see cref="MembershipStatus.Proposed"/> if a change can start now, and otherwise the reason why it cannot.</summary>
-    public MembershipStatus Readiness
-    {
-        get
-        {
-            if (!log.HasCommittedInTerm) return MembershipStatus.NotReady;
-            bool isBusy = state.MembershipIndex > state.CommitIndex || Membership.IsJoint || transfer.IsInProgress;
-            return isBusy ? MembershipStatus.Busy : MembershipStatus.Proposed;
-        }
-    }
+    public MembershipStatus Readiness =>
+        !log.HasCommittedInTerm || log.HasOldLevel ? MembershipStatus.NotReady : IsBusy ? MembershipStatus.Busy : MembershipStatus.Proposed;
+
+    private bool IsBusy => state.MembershipIndex > state.CommitIndex || Membership.IsJoint || transfer.IsInProgress;
 
     private Membership Membership => state.Membership;
 
@@ -64,9 +59,20 @@ internal sealed class MembershipChanger(
         if (status != MembershipStatus.Proposed) return status;
         FeatureLevel newest = Membership.LevelOf(known.Members);
         if (newest <= Membership.Level) return MembershipStatus.Unchanged;
-        if (Membership.Level < FeatureLevel.Fourth && newest >= FeatureLevel.Fourth && time.LacksVoterDate) return MembershipStatus.NotReady;
         Append(known.With(newest));
         return status;
+    }
+
+    /// <summary>
+    /// Raises the feature level of an older release's data to the oldest that is served (Z14). This waits for no other member, because the handshake rejects
+    /// every release that does not support that level.
+    /// </summary>
+    public void RaiseOldLevel()
+    {
+        if (!log.HasOldLevel || !log.HasCommittedInTerm || IsBusy) return;
+        state.Report(new OldLevelRaised(Membership.Level));
+        Append(Membership.WithDirectories(DirectoryOf, Membership.History).With(FeatureLevel.OldestServed));
+        log.OnOldLevelRaised();
     }
 
     /// <summary>Whether a learner could become a voter without delaying commits (thesis §4.2.1, BUGS M15). Its data directory must be known too.</summary>

@@ -3,6 +3,7 @@ using DEngine.Core.Members;
 using DEngine.Core.Replication;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -172,7 +173,6 @@ internal sealed partial class RaftNode
     public void OnGreeting(NodeId from, in DirectoryStamp sender, TimeSpan now)
     {
         _state.AdvanceTo(now);
-        Gate.OnHandshake(from, sender.Incarnation.Level);
         OnHistoryReceived(from, sender.History);
     }
 
@@ -247,7 +247,7 @@ internal sealed partial class RaftNode
     /// <summary>Gives a new lineage higher fencing tokens than all earlier ones (Y8), unless a member may run a release that ignores the offset.</summary>
     private HistoryId ContinueFencingTokens(HistoryId history, ulong previousBranch, FeatureLevel level)
     {
-        if (level < FeatureLevel.Seventh) return history;
+        if (!EntryRules.Of(level).RevisionsJump) return history;
         (long lastDateMs, long dateMs) = (_time.LoggedDate?.DateMsAt(_time.ClusterTime) ?? 0, _time.DateToRecord()?.DateMsAt(_time.ClusterTime) ?? 0);
         return history with { Branch = FencingTokens.NextBranch(previousBranch, Log.LastIndex, lastDateMs, dateMs, random: history.Branch) };
     }

@@ -46,7 +46,8 @@ internal sealed partial class RaftNode : ILeaderHost
     /// <summary>The fencing token of this leader's services. It is meaningless if the node does not lead.</summary>
     internal long LeaderFencingToken => FencingTokens.OfLeader(History.Branch, Term, TermStartIndex);
 
-    internal bool TakesProposals => _leadership is { TransferTarget.IsNone: true };
+    /// <summary>Whether this node leads, is not transferring leadership, and has no old feature level to raise.</summary>
+    internal bool TakesProposals => _leadership is { TakesProposals: true };
 
     /// <inheritdoc cref="WriteGathering.Deadline"/>
     internal TimeSpan? HeldWritesDeadline => _leadership?.Gathering.Deadline;
@@ -57,7 +58,7 @@ internal sealed partial class RaftNode : ILeaderHost
     /// <summary>The entries and the snapshot that must be kept for followers that are catching up.</summary>
     internal SyncPin Pin => IsLeader ? _peers.Pin : SyncPin.None;
 
-    /// <summary>Appends an entry if this node leads and is not transferring leadership. The payload is kept, and must not be modified afterwards.</summary>
+    /// <summary>Appends an entry if this node <see cref="TakesProposals"/>. The payload is kept, and must not be modified afterwards.</summary>
     /// <returns>False if the entry was not appended.</returns>
     public bool Propose(EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now, out LogPosition position)
     {

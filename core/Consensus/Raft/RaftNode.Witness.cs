@@ -76,7 +76,7 @@ internal sealed partial class RaftNode
     /// </summary>
     private void RespondToShorterCandidate(NodeId candidate, LogPosition last)
     {
-        bool canGive = Membership.Level >= FeatureLevel.Second && IsMember && !IsRecovering && !IsOutdated(candidate) && Log.Contains(last);
+        bool canGive = EntryRules.Of(Membership.Level).WitnessesKeepNoops && IsMember && !IsRecovering && !IsOutdated(candidate) && Log.Contains(last);
         for (long index = last.Index + 1; canGive && index <= Log.LastIndex; index++) canGive = IsSentToWitnessInFull(Log[index]);
         if (!canGive)
         {

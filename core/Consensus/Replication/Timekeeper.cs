@@ -43,9 +43,6 @@ internal sealed class Timekeeper(RaftState state, Func<TimeSpan, long?> dateMsAt
     /// <summary>Whether the voters' clocks no longer agree with the date that the log has recorded.</summary>
     public bool HasDateChanged => DateToRecord() != _recordedDate;
 
-    /// <summary>Whether a voter's clock is still unknown. The first recorded date waits for all of them, because no earlier date can break a tie.</summary>
-    public bool LacksVoterDate => OwnDateMs is not null && _voterDates.LacksVoter(state.Membership.Voters, state.Id);
-
     private long? OwnDateMs => dateMsAt(state.Now) is { } dateMs ? EntryDate.Clamp(dateMs) : null;
 
     public TimeSpan ClusterTimeAt(TimeSpan now) => _clock.Stamp(now);

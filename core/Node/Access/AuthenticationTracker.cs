@@ -80,13 +80,6 @@ internal sealed class AuthenticationTracker(RaftNode raft, Applier applier)
 
     private void ReenableAuthentication(TimeSpan now)
     {
-        // The data loss may also have undone the feature level upgrade.
-        if (raft.Membership.Level < FeatureLevel.Second)
-        {
-            _ = raft.RaiseFeatureLevel(now, out _);
-            return;
-        }
-
         raft.Effects.Events.Add(new AuthenticationReenabled(HasRootPassword: Access.State.FindUser(AccessFields.Root)?.Password is not null));
         foreach (AccessCommand command in RootAccount.EnablingCommands)
         {

@@ -4,6 +4,7 @@ using DEngine.Core.Raft;
 using DEngine.Core.StateMachine.Access;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -59,7 +60,7 @@ internal sealed class CredentialSharing(RaftNode raft, AccessControl access, Mes
     /// <summary>Sends proofs to peers. Call it at the end of each pass. Heartbeats cause enough passes, so it needs no deadline of its own.</summary>
     public void Tick(TimeSpan now)
     {
-        access.TokenKeys.IsRequired = raft.Membership.IsInitial || raft.Membership.Level >= FeatureLevel.Seventh;
+        access.TokenKeys.IsRequired = raft.Membership.IsInitial || EntryRules.Of(raft.Membership.Level).SignsTokensWithKeys;
         if (Proofs.Count == 0) return;
         if (now >= _resendAt)
         {
@@ -68,7 +69,7 @@ internal sealed class CredentialSharing(RaftNode raft, AccessControl access, Mes
             _resendAt = now + ResendIntervalMin + TimeSpan.FromMilliseconds(Proofs.Count);
         }
 
-        if (raft.Membership.Level >= FeatureLevel.Third) NotifyPeers();
+        NotifyPeers();
         _newProofs.Clear();
     }
 

@@ -4,6 +4,7 @@ using DEngine.Core.Output;
 using DEngine.Core.Raft;
 using DEngine.Core.Snapshots;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 
@@ -76,7 +77,7 @@ internal sealed class ArchiveManager(
     public long DroppableThrough(long appliedIndex, TimeSpan now)
     {
         // Archiving begins at feature level 0.4, so the archive never needs an earlier entry.
-        if (raft.MembershipAt(appliedIndex).Level < FeatureLevel.Fourth) return appliedIndex;
+        if (!EntryRules.Of(raft.MembershipAt(appliedIndex).Level).HasDates) return appliedIndex;
 
         // The last archived entry (the tip) is kept, because startup uses the first entry on disk as the log's base.
         long through = Math.Min(appliedIndex, (_progress.Tip?.Point.Index ?? 0) - 1);

@@ -16,9 +16,6 @@ internal sealed record ArchiveOptions
 
     private static readonly TimeSpan DefaultRunInterval = TimeSpan.FromSeconds(5);
 
-    /// <summary>The feature level below which nothing is archived. Entries wait in the log in the meantime.</summary>
-    public FeatureLevel LevelMin { get; init; } = FeatureLevel.Fourth;
-
     /// <summary>The maximum time that an entry waits for its run to begin, as long as the archive keeps up.</summary>
     public TimeSpan RunInterval { get; init; } = DefaultRunInterval;
 

@@ -84,7 +84,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
 
     private bool IsWriting => raft.IsLeader && raft.Term == _term;
 
-    private bool HasDates => applier.Level >= options.LevelMin && applier.DateMs != 0 && History.IsFormed && !applier.LacksData;
+    private bool HasDates => applier.DateMs != 0 && History.IsFormed && !applier.LacksData;
 
     /// <summary>
     /// Whether this node may write to the archive as the leader. The leader's first entry carries the branch ID, which changes with an accepted data loss. Once
@@ -116,7 +116,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         if (_hasSurveyed) Fulls.Tick(LastWrite.Index, now);
         if (_shortJob is null && (Progress.Tip ?? _opening) is { } tip && Runs.TryBeginCheck(now)) Advance(tip, _hasSurveyed, now);
         if (_longJob is null && now >= _nextLongJobAt) BeginLongJob(now);
-        if (_longJob is null && now >= _mergeAt && _hasSurveyed && applier.Level >= FeatureLevel.Fifth && Progress.Tip is { History: var history }
+        if (_longJob is null && now >= _mergeAt && _hasSurveyed && Progress.Tip is { History: var history }
             && _merges.Plan(history, now) is { } merge)
             Submit(merge, now);
         Duties = new ArchiveJobStatus(Fulls.Newest?.DateMs is { } dateMs ? TimeSpan.FromMilliseconds(Math.Max(0, PresentAt(now).DateMs - dateMs)) : null,
@@ -205,7 +205,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         if (now >= _surveyAt)
         {
             _surveyTriedAt ??= now;
-            MonthlyRetention monthly = applier.Level >= FeatureLevel.Fifth ? options.Monthly : default;
+            MonthlyRetention monthly = options.Monthly;
             Submit(new ArchiveJob.Survey(History.Root, Progress.Tip, PresentAt(now), options.Period)
             {
                 RestorableIndex = Progress.RestorableIndex,
@@ -278,7 +278,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         if (job is ArchiveJob.Run run)
         {
             Fulls.OnRun(run.Written.Bytes);
-            if (applier.Level >= FeatureLevel.Fifth) _merges.Add(run.Written);
+            _merges.Add(run.Written);
         }
         else
         {

@@ -3,6 +3,7 @@ using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Nodes.Machines;
@@ -69,7 +70,7 @@ internal sealed class CodeEdits(StateMachineSet set, RaftNode raft, NodeOptions 
         }
     }
 
-    private bool MayAccept(Replica replica) => Directory is not null && set.Level >= FeatureLevel.Sixth
+    private bool MayAccept(Replica replica) => Directory is not null && EntryRules.Of(set.Level).AcceptsCodeEdits
         && replica is { IsRunning: true, Record.IsUsed: true, Code: { } code } && code.Version == replica.Record.Code.Version;
 
     private static IEnumerable<string> NewWordsOf(Replica replica) =>

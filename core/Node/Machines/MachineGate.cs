@@ -41,8 +41,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
 
         // Capacity is freed by a handler's progress, which needs the handler's commands. So only callers' commands are held back (U14).
         bool isOfNode = command.IsServiceBookkeeping;
-        if (!isOfNode && raft.IsLeader && raft.Membership.Level >= FeatureLevel.Fourth
-            && code.Service is { } service && !service.Applied.Events.Has(service.Setup))
+        if (!isOfNode && raft.IsLeader && code.Service is { } service && !service.Applied.Events.Has(service.Setup))
             return Reject(RejectionCause.HandlersUnregistered, mayBeTransient: true);
         bool isOfCaller = !isOfNode && !isOfHandler && !(command.Kind == CommandKind.Service && ServiceCommand.IsCallOfHandler(command.Body));
         if (isOfCaller && _backpressure.RejectionOfGrowth(now) is { } ofGrowth && !code.Shrinks(command)) return ofGrowth;
@@ -93,11 +92,8 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
         };
     }
 
-    private Rejection? RejectionOfBatch(NamedStateMachine code, ReadOnlySpan<byte> body)
-    {
-        if (raft.Membership.Level < FeatureLevel.Fifth) return Rejection.BatchesNeedUpgrade;
-        return code.Version > _version ? RejectionOfVersion(BatchChecks.VersionOf(code, body)) : null;
-    }
+    private Rejection? RejectionOfBatch(NamedStateMachine code, ReadOnlySpan<byte> body) =>
+        code.Version > _version ? RejectionOfVersion(BatchChecks.VersionOf(code, body)) : null;
 
     private Rejection? RejectionOfVersion(int needed) =>
         needed > _version ? Reject(RejectionCause.VersionNotRaised) with { Amount = needed, Limit = _version } : null;

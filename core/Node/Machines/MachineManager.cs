@@ -7,6 +7,7 @@ using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Services;
@@ -321,10 +322,8 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     /// <param name="user">The user who sent the command, or null if there is none.</param>
     public Rejection? RejectionOf(ClassifiedCommand command, TimeSpan now, string? sender = null, string? user = null)
     {
-        if (command.HasServiceEncoding && raft.Membership.Level < FeatureLevel.Fourth)
-            return command.Kind == CommandKind.Batch ? Rejection.BatchesNeedUpgrade : Rejection.ServicesNeedUpgrade;
         if (set.Find(command.Named) is not { } replica) return null;
-        if (raft.IsLeader && (_appliedTerm != raft.Term || !set.IsIsolating) && raft.Membership.Level >= FeatureLevel.Second)
+        if (raft.IsLeader && (_appliedTerm != raft.Term || !set.IsIsolating) && EntryRules.Of(raft.Membership.Level).IsolatesStateMachines)
             return Rejection.LeaderCatchingUp;
         if (raft.IsLeader && IsSavingResultsOfAnotherBuild(replica)) return Rejection.LeaderCatchingUp;
         if (_librarySwitch.RejectionOf(replica, now) is { } ofSwitch) return ofSwitch;
@@ -558,7 +557,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
             MachineCode old = _announcement.Machines[replica.Name];
             ImmutableSortedDictionary<string, string> defaults = code.Defaults?.Declared ?? old.Defaults;
             MemoryShortage shortage = FullHeapBytes > 0 && MayBeLarge(replica, FullHeapBytes) ? new(FullHeapBytes, IsLarge(replica, FullHeapBytes)) : default;
-            MachineCode renewed = set.Level < FeatureLevel.Seventh ? old : old with
+            MachineCode renewed = !EntryRules.Of(set.Level).AnnouncesBuilds ? old : old with
             {
                 Build = code.Build,
                 StateMembers = code.Defaults?.StateMembers ?? old.StateMembers,
@@ -573,7 +572,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
 
     private void Announce(TimeSpan now)
     {
-        if (set.Level >= FeatureLevel.Fourth) UpdateAnnouncement();
+        if (EntryRules.Of(set.Level).RenewsAnnouncements) UpdateAnnouncement();
         Announcement? logged = set.Registry.Announcements.GetValueOrDefault(raft.Id.Value);
         if (logged is not null && (ReferenceEquals(logged, _announced) || logged.IsSameAs(_announcement)))
         {

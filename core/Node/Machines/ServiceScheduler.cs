@@ -48,7 +48,7 @@ internal sealed class ServiceScheduler(MachineManager machines, RaftNode raft, M
             if (service.Applied.PendingCalls.Count > 0) service.IsCongested = !mayPropose || machines.GateOf(replica).Backpressure.HasLongQueue;
         }
 
-        if (!mayPropose || !raft.TakesProposals || raft.Membership.Level < FeatureLevel.Fourth) return;
+        if (!mayPropose || !raft.TakesProposals) return;
         if (applied.Term != raft.Term || (_proposed.Term == raft.Term && _proposed.Index > applied.Index)) return;
         foreach (Replica replica in machines.Set.Replicas)
         {

@@ -5,6 +5,7 @@ using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 
@@ -53,7 +54,7 @@ internal sealed class StateSource(Replica replica, RaftNode raft, MessageSender 
         var chunk = new StateChunk(
             replica.Name, offered.Position, offer.Header.Replies, offer.Header.StateDigest ?? 0, offer.Count, number, offset, bytes.Length == rest.Length)
         {
-            Stamp = raft.StampOf(from).Incarnation.Level >= FeatureLevel.Seventh ? (offered.Time, offered.Branch) : null,
+            Stamp = EntryRules.Of(raft.StampOf(from).Incarnation.Level).HasDatabaseThreads ? (offered.Time, offered.Branch) : null,
         };
         sender.Send(from, chunk, new(bytes));
     }

@@ -38,7 +38,7 @@ internal sealed class EmptyMemberReplacer(RaftNode raft, RaftOptions options, IN
 
         _sightings.RemoveAll(seen => seen.Peer.Id == from);
         _sightings.Add(new Sighting(peer, stamp, Since: now, Latest: now));
-        raft.Effects.Events.Add(new EmptyMemberFound(from, options.ReplaceEmptyAfter, raft.Membership.Level));
+        raft.Effects.Events.Add(new EmptyMemberFound(from, options.ReplaceEmptyAfter));
     }
 
     /// <summary>Starts and completes replacements. Called once in each pass.</summary>
@@ -74,8 +74,8 @@ internal sealed class EmptyMemberReplacer(RaftNode raft, RaftOptions options, IN
         Membership members = raft.Membership;
         bool isEmptyForLong = seen.Latest - seen.Since >= options.ReplaceEmptyAfter && now - seen.Latest <= options.HeartbeatInterval;
         bool isItsTurn = members.Replacing.IsNone || members.Replacing == seen.Peer.Id;
-        bool knowsMark = members.Level >= FeatureLevel.Fifth && seen.Stamp.Incarnation.Level >= members.Level;
-        return isEmptyForLong && isItsTurn && knowsMark && raft.StampOf(seen.Peer.Id) == seen.Stamp && HasHealthyMajority(now);
+        bool isUpToDate = seen.Stamp.Incarnation.Level >= members.Level;
+        return isEmptyForLong && isItsTurn && isUpToDate && raft.StampOf(seen.Peer.Id) == seen.Stamp && HasHealthyMajority(now);
     }
 
     private bool HasHealthyMajority(TimeSpan now) => raft.Membership.IsQuorum(voter =>

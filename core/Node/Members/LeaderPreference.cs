@@ -138,8 +138,6 @@ internal sealed class LeaderPreference(RaftNode raft, LeaderServices services, N
     /// </summary>
     private PreferenceStatus? FindObstacle(NodeId node)
     {
-        // Below this level a follower does not report a full disk.
-        if (raft.Membership.Level < FeatureLevel.Third) return PreferenceStatus.FeatureLevelTooLow;
         if (raft.Membership.Find(node) is not { IsVoter: true, IsWitness: false } || raft.ProgressOf(node) is not { } peer) return PreferenceStatus.NotVoter;
         SuccessorFitness fitness = raft.FitnessOf(peer);
         if (fitness == SuccessorFitness.Unreachable) return PreferenceStatus.Unreachable;

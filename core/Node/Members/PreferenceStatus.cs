@@ -20,7 +20,6 @@ internal enum PreferenceStatus : byte
     /// <summary>This leader was chosen by an admin request to transfer leadership.</summary>
     Suspended,
 
-    FeatureLevelTooLow,
     NotVoter,
     Unreachable,
     DiskFull,

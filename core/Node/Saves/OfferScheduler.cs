@@ -4,6 +4,7 @@ using DEngine.Core.Raft;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 
 namespace DEngine.Core.Nodes;
 
@@ -42,7 +43,7 @@ internal sealed class OfferScheduler(RaftNode raft, Applier applier, PageManager
     private SnapshotCapture Capture()
     {
         Membership members = raft.MembershipAt(applier.AppliedIndex);
-        if (!members.IsInitial || raft.History.Backup == 0 || applier.Level < FeatureLevel.Fifth)
+        if (!members.IsInitial || raft.History.Backup == 0 || !EntryRules.Of(applier.Level).RecordsOrigin)
             return applier.CaptureFor(new CapturePurpose.Offer(), members);
 
         // The state is still that of a backup, which was restored into pages. A peer that restarts with it has to find the same lineage (Z6).

@@ -67,7 +67,7 @@ internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier appl
     /// Whether saves are checkpoints. Below feature level 0.3, every save is a full snapshot and pages are scratch files, so that release 0.2.0 can open the
     /// directory.
     /// </summary>
-    public bool WritesCheckpoints => applier.Level >= FeatureLevel.Third;
+    public bool WritesCheckpoints => EntryRules.Of(applier.Level).HasCheckpoints;
 
     /// <summary>Whether a value in the pages was unreadable at the end of the last pass.</summary>
     public bool IsCorrupted { get; private set; }
@@ -192,7 +192,6 @@ internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier appl
         if (corruption is null) return;
         bool waits = mayBeTransient && now < _corruptedSince + (options.ElectionTimeoutMax * OutageTimeouts);
         if (!WritesCheckpoints && !waits) throw new StorageDamagedException($"{corruption}. {PageAdvice.BelowThirdLevel}");
-        if (raft.Membership.Level < FeatureLevel.Third) return;
         _repair.Ask(now);
         if (!raft.IsLeader && !waits) AskLeader(now);
     }

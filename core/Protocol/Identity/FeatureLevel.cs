@@ -8,7 +8,7 @@ namespace DEngine.Protocol.Identity;
 /// </summary>
 /// <remarks>
 /// A cluster writes nothing of a newer level until an operator raises its level, which requires every member to run a version that supports it. This allows
-/// rolling upgrades.
+/// rolling upgrades. A cluster raises a level below that of the previous release by itself.
 /// </remarks>
 /// <param name="Major">The major version number.</param>
 /// <param name="Minor">The minor version number.</param>
@@ -53,6 +53,9 @@ public readonly record struct FeatureLevel(byte Major, byte Minor) : IComparable
 
     /// <summary>Gets the value for no feature level: either every version of DEngine can read the data, or the level is unknown.</summary>
     public static FeatureLevel None => default;
+
+    /// <summary>Gets the level of the previous release. A leader raises a lower level to this one before it serves requests.</summary>
+    internal static FeatureLevel OldestServed => Sixth;
 
     /// <summary>Gets the serialized form of the level, with the major number in the high byte.</summary>
     public ushort Value => (ushort)((Major << 8) | Minor);

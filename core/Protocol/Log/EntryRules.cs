@@ -37,6 +37,9 @@ internal readonly struct EntryRules
     /// <summary>Gets whether the limit on leases ignores those of keys with a time to live, which release 0.2.0 counts.</summary>
     public bool LimitsOnlyGrantedLeases => _level >= FeatureLevel.Third;
 
+    /// <summary>Gets whether a save may be a checkpoint that references pages. Release 0.2.0 opens only a directory with a full snapshot.</summary>
+    public bool HasCheckpoints => _level >= FeatureLevel.Third;
+
     /// <summary>Gets whether no-ops and membership entries record the date.</summary>
     public bool HasDates => _level >= FeatureLevel.Fourth;
 
@@ -49,11 +52,17 @@ internal readonly struct EntryRules
     /// <summary>Gets whether a new version counts as a change of the state, because the application's hook may have changed it.</summary>
     public bool ComparesAfterVersionUpgrade => _level >= FeatureLevel.Fourth;
 
+    /// <summary>Gets whether a node announces its state machines again when their defaults or its heap have changed.</summary>
+    public bool RenewsAnnouncements => _level >= FeatureLevel.Fourth;
+
     /// <summary>Gets whether the store runs the transactions that release 0.4.0 cannot parse, although it accepts them as a leader.</summary>
     public bool HasExtendedTransactions => _level >= FeatureLevel.Fifth;
 
     /// <summary>Gets whether the store applies a change of quotas, instead of rejecting it as invalid.</summary>
     public bool HasQuotas => _level >= FeatureLevel.Fifth;
+
+    /// <summary>Gets whether a snapshot without a membership names the backup that it came from, so that it can be restored into pages.</summary>
+    public bool RecordsOrigin => _level >= FeatureLevel.Fifth;
 
     /// <summary>Gets whether a lease records its caller, so that it counts toward a quota.</summary>
     public bool LeasesHaveOwners => _level >= FeatureLevel.Fifth;
@@ -87,7 +96,13 @@ internal readonly struct EntryRules
     /// <summary>Gets whether an evicted idempotency key leaves a hash, so that a late retry is not applied twice.</summary>
     public bool RemembersEvictedKeys => _level >= FeatureLevel.Seventh;
 
-    /// <summary>Gets whether the etcd API's revisions jump at a new lineage, so that they never go back after a restore.</summary>
+    /// <summary>Gets whether a node's announcement identifies the build and the SQLite library of each state machine.</summary>
+    public bool AnnouncesBuilds => _level >= FeatureLevel.Seventh;
+
+    /// <summary>Gets whether a token must be signed with a key that is never stored. Release 0.8.0 signs it with the password hash alone.</summary>
+    public bool SignsTokensWithKeys => _level >= FeatureLevel.Seventh;
+
+    /// <summary>Gets whether fencing tokens and the etcd API's revisions jump at a new lineage, so that they never go back after a restore.</summary>
     public bool RevisionsJump => _level >= FeatureLevel.Seventh;
 
     /// <summary>Gets whether a database's commands pass through its write lock and its record of skipped migrations.</summary>

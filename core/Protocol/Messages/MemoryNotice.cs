@@ -5,8 +5,7 @@ using DEngine.Protocol.Wire.Bodies;
 namespace DEngine.Protocol.Messages;
 
 /// <summary>
-/// Reports a member's memory budget to its leader (S5). A member that stores data sends it once per election timeout, and on every change. Used from feature
-/// level 0.3 on.
+/// Reports a member's memory budget to its leader (S5). A member that stores data sends it once per election timeout, and on every change.
 /// </summary>
 /// <param name="Term">The member's term.</param>
 /// <param name="Bytes">The total memory budget, in bytes.</param>
@@ -23,18 +22,8 @@ internal readonly record struct MemoryNotice(long Term, long Bytes, long DataByt
 
     public TermRule SentIn => TermRule.From(Term);
 
-    /// <summary>Whether the sender's disk accepts no new data. This extension field is used from feature level 0.5 on.</summary>
+    /// <summary>Whether the sender's disk accepts no new data.</summary>
     public bool IsDiskFull { get; init; }
-
-    /// <summary>Whether the notice reports a full disk, in either form.</summary>
-    public bool ReportsFullDisk => IsDiskFull || (IsOutgrown && (Bytes & 1) == 1);
-
-    /// <summary>
-    /// Returns a copy of the notice that reports a full disk. Below level 0.5, the receiver may run an earlier release, which reads <see cref="IsOutgrown"/>
-    /// together with an odd <see cref="Bytes"/> as a full disk.
-    /// </summary>
-    public MemoryNotice WithFullDisk(FeatureLevel level) =>
-        level >= FeatureLevel.Fifth ? this with { IsDiskFull = true } : this with { Bytes = Bytes | 1, IsOutgrown = true };
 
     public static MemoryNotice Read(ref BodyReader body)
     {

@@ -27,13 +27,7 @@ internal sealed record Rejection(CommandStatus Status, RejectionCause Cause)
 
     public static Rejection ServicesNeedUpgrade { get; } = NeedsLevel("Services", FeatureLevel.Fourth);
 
-    public static Rejection ServicePermissionsNeedUpgrade { get; } = NeedsLevel("Nothing was done: permissions on services", FeatureLevel.Fourth);
-
     public static Rejection StoreNeedsUpgrade { get; } = NeedsLevel("History, transactions, leases and watches", FeatureLevel.Second);
-
-    public static Rejection BatchesNeedUpgrade { get; } = NeedsLevel("Batches", FeatureLevel.Fifth);
-
-    public static Rejection QuotasNeedUpgrade { get; } = NeedsLevel("Quotas", FeatureLevel.Fifth);
 
     /// <summary>Whether the rejection is due to a quota, or to one user's share of the capacity for leases, and not to a cluster-wide limit.</summary>
     public bool IsQuotaOrShare => Cause is >= RejectionCause.LeaseShare and <= RejectionCause.QuotaUndecided;

@@ -5,14 +5,7 @@ namespace DEngine.Simulation.Scenarios.Conditions;
 /// <summary>Tests the cluster's feature level according to a node's log.</summary>
 internal sealed record LevelCondition(string Text, int Node, FeatureLevel Level) : Condition(Text)
 {
-    /// <summary>
-    /// Whether the expected level is above that of the old nodes. A scenario file from an earlier release uses such a level to mean "the level that an
-    /// upgrade reaches". An upgrade now reaches the newest level, so that level also satisfies the condition.
-    /// </summary>
-    public bool IsOfNewRelease { get; init; }
-
-    public override bool Holds(Scene scene) =>
-        scene.World.Nodes[Node].Node?.Raft.Membership.Level is { } level && (level == Level || (IsOfNewRelease && level == FeatureLevel.Newest));
+    public override bool Holds(Scene scene) => scene.World.Nodes[Node].Node?.Raft.Membership.Level == Level;
 
     public override string Actual(Scene scene) => scene.World.Nodes[Node].Node is { } node ? $"it is {node.Raft.Membership.Level}" : "the node is down";
 }

@@ -93,8 +93,7 @@ internal sealed class ConditionParser(RunPlan plan)
                 return node => new OutdatedCondition($"{Name(node)} outdated", node);
             case "level":
                 FeatureLevel level = StepParser.ReadLevel(words);
-                bool isOfNewRelease = level > plan.OldLevel && (level > plan.FormedLevel || plan.FormedLevel == FeatureLevel.Newest);
-                return node => new LevelCondition($"{Name(node)} level {level}", node, level) { IsOfNewRelease = isOfNewRelease };
+                return node => new LevelCondition($"{Name(node)} level {level}", node, level);
             case "members":
                 return ReadMembers(words);
             case "is":

@@ -116,7 +116,6 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("archive-months", p => p.Node.Archive.Monthly.Months, (p, n) => WithMonthly(p, p.Node.Archive.Monthly with { Months = n }), min: 0),
         Time("archive-month", p => p.Node.Archive.Monthly.MonthLength, (p, t) => WithMonthly(p, p.Node.Archive.Monthly with { MonthLength = t })),
         Period("archive-pause", p => p.Node.Archive.Pause, (p, t) => WithArchive(p, p.Node.Archive with { Pause = t })),
-        new("old-minor", p => $"{p.OldLevel.Minor}", ReadOldMinor),
         Count("budget", p => (int)(p.Node.Memory?.Bytes ?? 0), (p, n) => WithMemory(p, n, p.Node.Memory?.DataBytes ?? n), 0),
         Count("budget-data", p => (int)(p.Node.Memory?.DataBytes ?? 0), (p, n) => WithMemory(p, p.Node.Memory?.Bytes ?? n, n), 0),
         new("mix", p => WriteMix(p.Workload), ReadMix),
@@ -292,14 +291,6 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
     {
         int nodes = (int)words.Number("number of nodes", 1, 9);
         return plan with { NodeCount = nodes, FinalState = new FinalState[nodes] };
-    }
-
-    private static RunPlan ReadOldMinor(RunPlan plan, Words words)
-    {
-        var level = new FeatureLevel(0, (byte)words.Number("old-minor", 1, FeatureLevel.Sixth.Minor));
-        return level <= FeatureLevel.Fifth || level == FeatureLevel.Sixth
-            ? plan with { OldLevel = level }
-            : throw words.SyntaxError($"there is no feature level {level}; the level after {FeatureLevel.Fifth} is {FeatureLevel.Sixth}");
     }
 
     private static string WordOf(MachineDefinition? own) => own is null ? "no" : own == Warehouse.Own ? "json" : own == Ledger.Own ? "yes"

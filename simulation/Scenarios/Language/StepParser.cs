@@ -31,7 +31,7 @@ internal sealed class StepParser(RunPlan plan)
         ["propose"] = words => new ProposeStep(words.Node(plan), words.AtEnd ? 1 : words.Times()),
         ["snapshot"] = words => new SaveSnapshotStep(words.Node(plan)),
         ["accept-loss"] = words => new AcceptLossStep(words.Node(plan)),
-        ["install"] = words => new InstallStep(words.Node(plan), ReadLevel(words)),
+        ["install"] = words => new InstallStep(words.Node(plan), ReadInstalled(words)),
         ["upgrade"] = words => new UpgradeStep(words.Node(plan)),
         ["suspect"] = words => new SuspectStep(words.Node(plan)),
         ["corrupt"] = words => new WrongEffectStep(words.Node(plan)),
@@ -435,6 +435,10 @@ internal sealed class StepParser(RunPlan plan)
         : words.Skip($"{FeatureLevel.Sixth}") ? FeatureLevel.Sixth
         : words.Skip($"{FeatureLevel.Seventh}") ? FeatureLevel.Seventh
         : throw words.SyntaxError($"'{words.Peek}' is not a feature level; the levels are {FeatureLevel.First} to {FeatureLevel.Newest}");
+
+    private static FeatureLevel ReadInstalled(Words words) => ReadLevel(words) is var level && level >= FeatureLevel.OldestServed
+        ? level
+        : throw words.SyntaxError($"release {level} cannot share a cluster with this one; install {FeatureLevel.OldestServed} or {FeatureLevel.Newest}");
 
     public static MessageKind? ReadKind(Words words)
     {

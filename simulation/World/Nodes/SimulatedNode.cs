@@ -213,7 +213,7 @@ internal sealed partial class SimulatedNode
         _effectsUntilCrash = long.MaxValue;
         _passes.AsSpan().Clear();
         (_wasLogCorrupted, _readsReported, Faults.FailedReads) = (false, 0, 0);
-        bool hasPages = _plan.Pages.PageBytes > 0 && Release.Level >= FeatureLevel.Third
+        bool hasPages = _plan.Pages.PageBytes > 0
             && !_streams.Of(Concern.Pages, Position, IncarnationNumber).Chance(_plan.Pages.InMemory);
         _corruptedPages.IntersectWith(PageCopies.In(Disk).Concat(new NamedPages(Disk).All));
 
@@ -272,7 +272,7 @@ internal sealed partial class SimulatedNode
             Batches = DatabaseThread,
             Clock = _applicationClock is { } clock ? clock.Read : null,
             CallWatcher = _applicationClock,
-            Archive = Release.Level >= FeatureLevel.Fourth && !HasForeignDirectory ? _world.Archive?.Connect(this, Resources) : null,
+            Archive = !HasForeignDirectory ? _world.Archive?.Connect(this, Resources) : null,
         };
         Node = new Node(start, ports, _streams.Of(Concern.Node, Position, IncarnationNumber), Now);
 

@@ -95,17 +95,6 @@ public sealed class AccessSurvivalTests
         await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.ClientWith(unused).GetAsync("own/k").AsTask());
     }
 
-    [Fact]
-    public async Task A_cluster_at_the_first_feature_level_rejects_new_roles_and_serves_a_client_with_credentials()
-    {
-        await using var cluster = new EngineCluster(1) { KnownLevel = FeatureLevel.First };
-        EmbeddedEngine engine = await cluster.StartNodeAsync(1);
-        await using DEngineClient app = cluster.Connect("app");
-        await app.PutAsync("k", "v");
-        foreach (IKeyValueClient client in new[] { app, engine.Client })
-            Assert.Equal(ErrorCodes.UpgradeRequired, await SecuredCluster.OutcomeOfAsync(() => client.Auth.AddRoleAsync("role")));
-    }
-
     private static void Configure(DEngineOptions options) =>
         (options.Snapshot.MaxLogEntriesBeforeSnapshot, options.Snapshot.RetainedLogEntries, options.Storage.StateMachine) = (20, 0, StateMachineKind.Memory);
 

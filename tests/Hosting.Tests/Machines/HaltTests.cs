@@ -158,23 +158,6 @@ public sealed class HaltTests
         Assert.Equal("", await ReadAsync(cluster.Any));
     }
 
-    [Fact]
-    public async Task Below_the_second_feature_level_raising_a_version_fails_with_upgrade_required()
-    {
-        await using var cluster = new EngineCluster(1);
-        var services = new EngineServices { StateMachines = { ["notes"] = () => new Notes() }, KnownLevel = FeatureLevel.First };
-        await using (EmbeddedEngine old = await EmbeddedEngine.StartAsync(cluster.OptionsOf(1), services)) await ProposeAsync(old, "first");
-        cluster.StateMachines["notes"] = () => new Notes();
-        EmbeddedEngine engine = await cluster.StartNodeAsync(1);
-        var rejected = await Assert.ThrowsAsync<InvalidRequestException>(() => engine.RaiseVersionAsync("notes"));
-        Assert.Equal(ErrorCodes.UpgradeRequired, rejected.Code);
-
-        await engine.UpgradeAsync();
-        await Assert.ThrowsAsync<UnknownOutcomeException>(() => ProposeAsync(engine, "poison"));
-        await engine.SkipCommandAsync("notes", await HaltedEverywhereAsync(cluster));
-        Assert.Equal("first", await ReadAsync(engine));
-    }
-
     private static async Task<EngineCluster> StartAsync(int nodes, int snapshotEntries = 100_000)
     {
         var cluster = new EngineCluster(

@@ -143,18 +143,6 @@ public sealed class QuotaTests
         }
     }
 
-    [Fact]
-    public async Task Below_feature_level_0_5_a_quota_asks_for_the_upgrade_and_a_lease_has_no_owner()
-    {
-        await using var cluster = new EngineCluster(1) { KnownLevel = FeatureLevel.Fourth };
-        EmbeddedEngine engine = await cluster.StartNodeAsync(1);
-        await SecuredCluster.SecureAsync(engine);
-        await engine.ClientWith(await engine.TokenOfAsync("app")).GrantLeaseAsync(Hour);
-
-        Assert.Equal(ErrorCodes.UpgradeRequired, await SecuredCluster.OutcomeOfAsync(() => SetAsync(engine, OwnPrefixQuota with { Keys = 1 })));
-        Assert.Equal([new("", 1)], LeasesByOwner(engine));
-    }
-
     private static Task SetAsync(EmbeddedEngine engine, Quota quota) => QuotaAdmin.SetAsync(engine.Parts.Store, Caller.Trusted, quota, CancellationToken.None);
 
     private static ImmutableSortedDictionary<string, int> LeasesByOwner(EmbeddedEngine engine) => engine.Parts.Store.Service.Store!.Newest.LeasesByOwner;

@@ -9,12 +9,10 @@ public sealed class FeatureLevelTests
 {
     private const string Needed = "Install DEngine 0.9";
 
-    [Theory]
-    [InlineData(1)]
-    [InlineData(3)]
-    public async Task The_level_rises_by_an_upgrade_when_every_node_is_updated_and_then_no_node_can_go_back(byte minor)
+    [Fact]
+    public async Task The_level_rises_by_an_upgrade_when_every_node_is_updated_and_then_no_node_can_go_back()
     {
-        var old = new FeatureLevel(0, minor);
+        FeatureLevel old = FeatureLevel.OldestServed;
         await using var cluster = new EngineCluster(3);
         for (int node = 1; node <= 3; node++) await StartAsync(cluster, node, old);
         var written = new List<string>();
@@ -53,7 +51,7 @@ public sealed class FeatureLevelTests
         await founder.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         Assert.Equal("0.9", await LevelAsync(founder));
 
-        await StartAsync(cluster, 2, FeatureLevel.First, SecondIsLearner);
+        await StartAsync(cluster, 2, FeatureLevel.OldestServed, SecondIsLearner);
         var rejection = await Assert.ThrowsAsync<InvalidRequestException>(() => founder.JoinMemberAsync(2, cluster.EndpointOf(2)));
         Assert.Contains(Needed, rejection.Message, StringComparison.Ordinal);
         await cluster.UntilLoggedAsync($"[Node 2] Node 2 at {cluster.EndpointOf(2)} has not joined. Node 2 runs a DEngine version");
@@ -68,7 +66,7 @@ public sealed class FeatureLevelTests
         await founder.Client.PutAsync("a", "1");
         Assert.Equal("0.9", await LevelAsync(founder));
 
-        EmbeddedEngine learner = await StartAsync(cluster, 2, FeatureLevel.First);
+        EmbeddedEngine learner = await StartAsync(cluster, 2, FeatureLevel.OldestServed);
         await cluster.UntilLoggedAsync("[Node 1] Node 2 runs an outdated release, so it receives no entries and does not count");
         var rejection = await Assert.ThrowsAsync<InvalidRequestException>(() => founder.PromoteMemberAsync(2));
         Assert.Contains(Needed, rejection.Message, StringComparison.Ordinal);

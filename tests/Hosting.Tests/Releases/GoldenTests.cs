@@ -53,6 +53,27 @@ public sealed class GoldenTests
         }
     }
 
+    [Theory]
+    [InlineData("0.1.0-wal")]
+    [InlineData("0.4.0-paged")]
+    public async Task A_majority_raises_an_old_level_before_its_first_request_although_a_voter_and_a_learner_are_gone(string name)
+    {
+        using var golden = new GoldenSet(name);
+        await using var cluster = new EngineCluster(4, options => GoldenSet.Configure(options, name, isStateOnFaster: false));
+        for (int node = 1; node <= 2; node++) golden.MoveTo(cluster, "cluster", node);
+        EmbeddedEngine[] engines = await Task.WhenAll(cluster.StartNodeAsync(1), cluster.StartNodeAsync(2));
+
+        foreach (EmbeddedEngine engine in engines)
+        {
+            await engine.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
+            Assert.Equal("0.8", (await engine.GetStatusAsync()).FeatureLevel);
+            await golden.AssertServedAsync("cluster", engine, NewKey, "unacknowledged");
+            await engine.Client.PutAsync(NewKey, "leased", TimeSpan.FromHours(1));
+        }
+
+        await cluster.UntilLoggedAsync($"from {name[..3]} to 0.8");
+    }
+
     [Fact]
     public async Task A_client_with_one_endpoint_finds_the_other_members_of_a_migrated_cluster()
     {

@@ -29,19 +29,4 @@ public sealed class LongTransactionTests
         Assert.Contains(
             "max_txn_ops", (await Assert.ThrowsAsync<InvalidRequestException>(async () => await store.CommitAsync(Long))).Message, StringComparison.Ordinal);
     }
-
-    [Fact]
-    public async Task A_long_transaction_stays_out_of_a_log_that_an_older_release_may_read()
-    {
-        await using EngineCluster cluster = new(1, options => options.Limits.MaxTxnOps = 1000) { KnownLevel = FeatureLevel.Fourth };
-        await (await cluster.StartNodeAsync(1)).Client.PutAsync("formed", "at level 0.4");
-        await cluster.StopNodeAsync(1);
-        cluster.KnownLevel = FeatureLevel.Newest;
-        await cluster.StartNodeAsync(1);
-        await cluster.LeaderAsync();
-
-        InvalidRequestException rejection = await Assert.ThrowsAsync<InvalidRequestException>(async () => await cluster.Any.Client.CommitAsync(Long));
-
-        Assert.Equal(ErrorCodes.UpgradeRequired, rejection.Code);
-    }
 }

@@ -154,15 +154,6 @@ public sealed class PagedStoreTests
     }
 
     [Fact]
-    public async Task Before_the_upgrade_a_node_accepts_no_more_data_than_the_old_release_could_hold()
-    {
-        await using var cluster = new EngineCluster(1, Small) { KnownLevel = FeatureLevel.Second };
-        IKeyValueClient store = (await cluster.StartNodeAsync(1)).Client;
-
-        await Assert.ThrowsAsync<StorageFullException>(() => FillAsync(store, round: 0));
-    }
-
-    [Fact]
     public async Task A_single_node_that_cannot_read_a_value_accepts_the_writes_that_do_not_need_it()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, Small);

@@ -83,11 +83,9 @@ public sealed class PatternTests
         await store.PutAsync("n/a", "1");
         var received = new TaskCompletionSource();
         var deaf = new MeddlingClient(store);
-
-        // Like a watch at a 0.3 node, this watch does not support progress requests.
-        deaf.Watch = (keys, _, token) => store.WatchAsync(keys, new KeyWatchOptions { WithProgress = true }, token).Where(async (_, position, _) =>
+        deaf.Watch = (keys, options, token) => store.WatchAsync(keys, options, token).Where(async (batch, _) =>
         {
-            if (position > 0) await received.Task.WaitAsync(token);
+            if (batch.Events.Any(change => change.Type == KeyEventType.Delete)) await received.Task.WaitAsync(token);
             return true;
         });
         await using KeyView<int> view = await deaf.OpenJsonViewAsync<int>("n/");

@@ -51,32 +51,6 @@ public sealed class RemoteStoreTests
         Assert.Equal("v", (await cluster.Any.Client.GetAsync("0"))?.ValueText);
     }
 
-    /// <summary>A 0.3 client that lost a watch would retry at the same node forever, while its view goes stale and its lock is taken.</summary>
-    [Fact]
-    public async Task A_client_of_0_3_keeps_its_watches_when_the_node_runs_out_of_watches()
-    {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Watch.MaxWatcherCount = 3);
-        var hello = new ClientHello
-        {
-            VersionMin = 1,
-            VersionMax = 3,
-            Role = ConnectionRole.Client,
-            ClusterId = "",
-            Sender = NodeId.None,
-            Target = NodeId.None,
-            FrameBytesMax = 1 << 20,
-        };
-        using Socket socket = (await TcpSockets.ConnectAsync("127.0.0.1", cluster.PortOf(1), hello, new ConnectionOptions(), CancellationToken.None)).Socket;
-        var frames = new FrameBuffer();
-        for (ulong id = 1; id <= 3; id++)
-            MessageEncoder.Write(frames, new ClientWatch(id), new(StoreCodec.Encode(new WatchRequest(KeyRange.Key("a"), new())).Span));
-        await socket.SendAsync(frames.WrittenMemory);
-        await EngineCluster.UntilAsync(() => cluster.Any.Parts.Store.WatchCount == 3);
-
-        Assert.Equal(ErrorCodes.Overloaded, await CodeOfAsync(cluster.Any.Client.OpenWatchAsync("b").AsTask()));
-        await cluster.UntilLoggedAsync("all 3 watches are in use, and 127.0.0.1 has 3 of them");
-    }
-
     [Fact]
     public async Task A_node_sends_a_watch_as_much_as_its_client_has_given_credit_for_in_advance()
     {
@@ -85,7 +59,7 @@ public sealed class RemoteStoreTests
         var hello = new ClientHello
         {
             VersionMin = 1,
-            VersionMax = 3,
+            VersionMax = Handshake.ClientVersion,
             Role = ConnectionRole.Client,
             ClusterId = "",
             Sender = NodeId.None,

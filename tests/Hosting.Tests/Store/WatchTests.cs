@@ -153,17 +153,6 @@ public sealed class WatchTests
         Assert.Equal("Put key=1", Watcher.Describe(await first));
     }
 
-    [Fact]
-    public async Task A_cluster_that_is_not_upgraded_rejects_a_watch_before_any_progress()
-    {
-        await using var cluster = new EngineCluster(1) { KnownLevel = Protocol.Identity.FeatureLevel.First };
-        EmbeddedEngine engine = await cluster.StartNodeAsync(1);
-
-        InvalidRequestException rejected = await Assert.ThrowsAsync<InvalidRequestException>(() => Watcher.BeginAsync(engine.Client, "key"));
-
-        Assert.Equal(ErrorCodes.UpgradeRequired, rejected.Code);
-    }
-
     private static Task<EngineCluster> StartAsync(StateMachineKind kind) =>
         EngineCluster.StartAsync(1, options => (options.Storage.StateMachine, options.Watch.HeartbeatIntervalMs) = (kind, 100));
 }

@@ -8,10 +8,10 @@ public sealed class UpgradeCommandTests
     public async Task An_upgrade_fails_and_names_the_member_until_that_member_is_updated()
     {
         EngineServices updated = new EngineServices().WithHttpApi();
-        await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(2, updated with { KnownLevel = FeatureLevel.Fourth });
+        await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(2, updated with { KnownLevel = FeatureLevel.OldestServed });
         await cluster.StartNodeAsync(1, updated);
 
-        Session held = await UntilUpgradePrintsAsync(cluster, "feature level 0.4");
+        Session held = await UntilUpgradePrintsAsync(cluster, "feature level 0.8");
         Assert.Equal(1, held.ExitCode);
         Assert.Contains("node 2 runs an older version", held.Error, StringComparison.Ordinal);
         Assert.Equal(1, (await UntilUpgradePrintsAsync(cluster, "\"held_back_by\":[2]", "--json")).ExitCode);

@@ -76,7 +76,7 @@ internal static class WireTargets
         [Rejection.ServicesNeedUpgrade.Encode(), (Rejection.UnknownService("seats") with { Node = new(2), Limit = 9 }).Encode()];
 
     public static bool ParseRejection(byte[] input) =>
-        RejectionCodec.Read(OperationOutcome.Malformed, input) is { IsStated: true } rejection && rejection.ToException().Code != "";
+        RejectionCodec.Read(OperationOutcome.Malformed, input) is { Cause: not RejectionCause.Unstated } rejection && rejection.ToException().Code != "";
 
     private static IEnumerable<byte[]> Golden(bool hellos)
     {

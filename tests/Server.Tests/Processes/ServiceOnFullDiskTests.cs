@@ -10,16 +10,13 @@ public sealed class ServiceOnFullDiskTests
     private const string FollowerDiskFullMessage = "The disk of node 2 is full";
 
     [SmallDiskFact]
-    public Task A_command_is_rejected_on_a_full_disk_and_succeeds_when_space_is_freed() => RunAsync(FeatureLevel.Newest, "The disk of node 1 is full");
+    public Task A_command_is_rejected_on_a_full_disk_and_succeeds_when_space_is_freed() => RunAsync("The disk of node 1 is full");
 
     [SmallDiskFact]
-    public Task The_error_names_the_disk_even_if_the_leaders_release_reports_no_cause() => RunAsync(FeatureLevel.Fourth, "The disk of the leader");
-
-    [SmallDiskFact]
-    public Task A_shrinking_command_succeeds_when_only_the_followers_are_full() => RunAsync(FeatureLevel.Newest, FollowerDiskFullMessage);
+    public Task A_shrinking_command_succeeds_when_only_the_followers_are_full() => RunAsync(FollowerDiskFullMessage);
 
     /// <summary>Runs the application. By the time the disk fills, its handler has handled every event, and old events have been dropped.</summary>
-    internal static async Task<int> ServeAsync(string volume, string level, string cause)
+    internal static async Task<int> ServeAsync(string volume, string cause)
     {
         if (cause == FollowerDiskFullMessage) return await ServeWithFullFollowersAsync(volume);
         StoredEventOptions events = new StoredEventOptions { BytesMax = 16 << 10 }.AddHandler<Shop.Bought>("Mailer", (_, _, _) => Task.CompletedTask);
@@ -28,7 +25,6 @@ public sealed class ServiceOnFullDiskTests
             StateMachines = { ["shop"] = () => new Shop() },
             Events = { ["shop"] = events },
             RequestTimeout = Waiting.Limit,
-            KnownLevel = level == $"{FeatureLevel.Newest}" ? FeatureLevel.Newest : FeatureLevel.Fourth,
         };
         await using EmbeddedEngine engine = await EmbeddedEngine.StartInDirectoryAsync(Path.Combine(volume, "db"), services);
         await using DEngineClient client = DEngineClient.Connect($"{engine.Options.Cluster.ListenAddress},requestTimeout=60000");
@@ -79,7 +75,7 @@ public sealed class ServiceOnFullDiskTests
     private static async Task<string?> RejectionAsync<T>(ValueTask<T> write) =>
         await Record.ExceptionAsync(write.AsTask) is { } error ? Assert.IsType<StorageFullException>(error).Message : null;
 
-    private static async Task RunAsync(FeatureLevel level, string cause)
+    private static async Task RunAsync(string cause)
     {
         DirectoryInfo volume = Directory.CreateTempSubdirectory("dengine-service-");
         try
@@ -87,7 +83,7 @@ public sealed class ServiceOnFullDiskTests
             string[] around = new SmallDisk(volume.FullName, megabytes: 128).Around();
             string host = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
             using RealNode application =
-                RealNode.Run([.. around, host, typeof(ServiceOnFullDiskTests).Assembly.Location, Verb, volume.FullName, $"{level}", cause]);
+                RealNode.Run([.. around, host, typeof(ServiceOnFullDiskTests).Assembly.Location, Verb, volume.FullName, cause]);
             Assert.True(await application.WaitForExitAsync() == 0, application.Output);
         }
         finally

@@ -60,18 +60,16 @@ public sealed class CredentialSharingTests
         Assert.All([1, 2, 3], number => Assert.Equal(0, ProofsAt(stage, number).Count));
     }
 
-    [Theory]
-    [InlineData("witnesses 1", 3)]
-    [InlineData("old-nodes 1, old-minor 2", 1)]
-    public void Credentials_are_not_shared_with_a_witness_or_a_node_of_an_older_release(string settings, int node)
+    [Fact]
+    public void Credentials_are_not_shared_with_a_witness()
     {
-        Stage stage = Secured(settings);
+        Stage stage = Secured("witnesses 1");
         CredentialProof password = ProofOf(stage, CredentialProof.NoEnd);
         stage.Node(2).CredentialSharing.Add(password);
         Run(stage, Ms(6000));
 
         Assert.True(ProofsAt(stage, 2).Knows(password));
-        Assert.Equal(0, ProofsAt(stage, node).Count);
+        Assert.Equal(0, ProofsAt(stage, 3).Count);
     }
 
     [Fact]

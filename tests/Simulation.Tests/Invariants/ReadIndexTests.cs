@@ -94,12 +94,11 @@ public sealed class ReadIndexTests
     }
 
     [Fact]
-    public void A_follower_endorses_only_a_leader_that_supports_endorsements_and_only_in_its_own_term()
+    public void A_follower_endorses_a_leader_only_in_its_own_term()
     {
         ReadIndexChecker checker = _stage.ReadIndexes(2);
         void Endorse(long term) =>
             checker.OnSent(N1, Frame(new ReadIndexRequest(9, ReadConsistency.Linearizable) { Endorsement = new(term, _stage[2].Identity) }));
-        AssertViolation("RIDX", "drops such a request", () => Endorse(term: 1));
         checker.BeforeFrame(_stage.From(1, new Heartbeat(1, 5, 0)));
         Endorse(term: 1);
         AssertViolation("RIDX", "not its own term and identity", () => Endorse(term: 2));

@@ -28,8 +28,8 @@ public sealed class TimeCheckerTests
     }
 
     [Fact]
-    public void An_entry_of_the_fourth_feature_level_must_have_a_wall_clock_timestamp() =>
-        AssertViolation("TIME", "without a date", () => Append(new Stage(settings: "level 0.1"), EntryKind.Command));
+    public void The_first_entry_of_a_term_must_have_a_wall_clock_timestamp() =>
+        AssertViolation("TIME", "without a date", () => ElectSecond(TimeSpan.Zero, hasDate: false));
 
     [Theory]
     [InlineData("nodes 3", "only one clock is wrong")]
@@ -52,7 +52,7 @@ public sealed class TimeCheckerTests
         RunChecker(stage, 1);
     }
 
-    private static void ElectSecond(TimeSpan lost)
+    private static void ElectSecond(TimeSpan lost, bool hasDate = true)
     {
         Stage stage = Formed();
         (RaftNode raft, TimeSpan now) = (stage.Raft(2), stage[2].Now);
@@ -64,7 +64,7 @@ public sealed class TimeCheckerTests
 
         Entry first = raft.Log[raft.Log.LastIndex];
         raft.Log.TruncateFrom(first.Index);
-        raft.Log.Append(first with { Stamp = new EntryStamp(first.Stamp.Time - lost, first.Stamp.Level) });
+        raft.Log.Append(first with { Payload = hasDate ? first.Payload : default, Stamp = new EntryStamp(first.Stamp.Time - lost, first.Stamp.Level) });
         RunChecker(stage, 2);
     }
 

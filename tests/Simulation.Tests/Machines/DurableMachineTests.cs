@@ -27,16 +27,6 @@ public sealed class DurableMachineTests
         Assert.Equal(2, stage.World.Contents[Quantity.ReplayedReceipts]);
     }
 
-    [Fact]
-    public void A_snapshot_releases_receipts_at_the_first_feature_level_too()
-    {
-        var stage = new Stage($"{Command}; {Command}; snapshot n1; wait 200ms; {Command}", $"{Settings}; level 0.1");
-        Assert.False(stage.Node(1).Machines!.Set.IsIsolating);
-        var meter = (DurableMachine)stage[1].OwnReplica!.Code!.Machine;
-        Assert.Null(meter.ReadReceipt(2));
-        Assert.NotNull(meter.ReadReceipt(4));
-    }
-
     /// <summary>The log of n1 has not yet recorded that its last command is committed, and n3 cannot acknowledge anything before it has a snapshot.</summary>
     [Theory]
     [InlineData(false)]

@@ -200,7 +200,7 @@ public sealed class ServiceCheckerTests
     [InlineData("""Note:{"Token":1}""", "a handler does not get its events")]
     public void A_cluster_without_faults_must_fire_its_timers_end_its_calls_and_serve_its_handlers(string call, string reason)
     {
-        RunPlan plan = PlainPlan.Create() with { Machine = Plain, FormedLevel = FeatureLevel.First };
+        RunPlan plan = PlainPlan.Create() with { Machine = Plain };
         var world = new SimulatedWorld(plan, new RunScript());
         world.Begin();
         world.RunUntil(Ms(1_000));
@@ -210,7 +210,7 @@ public sealed class ServiceCheckerTests
         ServiceCommand[] entries = [new ServiceCommand.Configure(1_000, [Clerk]), CallText.Read(MachineDefinition.Unescape(call))];
         foreach ((int i, ServiceCommand entry) in entries.Index())
             checker.OnApplying(
-                new MachineStep(StepKind.Service, Context with { Index = 1 + i, Level = FeatureLevel.Fifth }, entry.Encode([]).Span[1..].ToArray()));
+                new MachineStep(StepKind.Service, Context with { Index = 1_000 + i, Level = FeatureLevel.Newest }, entry.Encode([]).Span[1..].ToArray()));
         AssertViolation("LIVE", reason, FindUndone());
     }
 

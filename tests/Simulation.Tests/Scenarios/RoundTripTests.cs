@@ -57,7 +57,7 @@ public sealed class RoundTripTests
         new TransferStep(0, 2),
         new ProposeStep(0, 5),
         new SaveSnapshotStep(2),
-        new InstallStep(1, FeatureLevel.First),
+        new InstallStep(1, FeatureLevel.OldestServed),
         new UpgradeStep(0),
         new SuspectStep(1),
         new WrongEffectStep(1),

@@ -86,7 +86,6 @@ internal static class EngineSettings
         },
         Archive = new ArchiveOptions
         {
-            LevelMin = Archive.NodeEncryption.LevelOf(options.Backup),
             RunInterval = TimeSpan.FromSeconds(options.Backup.IntervalSecs),
             FullInterval = TimeSpan.FromHours(options.Backup.FullIntervalHours),
             Period = TimeSpan.FromDays(options.Backup.KeepDays),

@@ -123,7 +123,6 @@ internal static class NodeOpener
                     "start", null, "logins", $"that {OpenSsl.Needed("verifying credentials")}", "authentication only with OpenSSL")]);
             }
 
-            NodeEncryption.ThrowIfLevelTooLow(options.Backup, storage.Recovery.Members);
             if (!isEmpty && FirstStart.Of(options.Cluster, storage.Recovery) is { } start)
                 obstacle = await check.RunAsync(start, cancellationToken).ConfigureAwait(false);
             await check.ThrowIfRolledBackAsync(storage.Recovery, LogOf(services), cancellationToken).ConfigureAwait(false);

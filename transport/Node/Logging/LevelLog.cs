@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Engine;
 
-/// <summary>The log messages about nodes whose release is too old for their cluster. Use it only on the event loop.</summary>
+/// <summary>The log messages about feature levels. Use it only on the event loop.</summary>
 internal sealed partial class LevelLog(NodeId self, ILoggerFactory loggers)
 {
     private readonly ILogger _engine = loggers.CreateLogger(EngineLog.EngineCategory);
@@ -24,6 +24,12 @@ internal sealed partial class LevelLog(NodeId self, ILoggerFactory loggers)
     {
         if (_outdated.IsDue(program.Node, _clock.Now, out _)) Outdated(_engine, self.Value, program.Node.Value, program.Known, program.Needed);
     }
+
+    public void OnRaised(OldLevelRaised raised) => Raised(_engine, self.Value, raised.From, FeatureLevel.OldestServed);
+
+    [LoggerMessage(202, LogLevel.Warning, "[Node {Node}] Raising the cluster's feature level (its data format version) from {From} to {Level}. "
+        + "Releases before {Level} can no longer use its data directories")]
+    private static partial void Raised(ILogger logger, uint node, FeatureLevel from, FeatureLevel level);
 
     [LoggerMessage(200, LogLevel.Error, "[Node {Node}] Node {Peer} runs an outdated release, so it receives no entries and does not count toward a quorum: "
         + "it supports feature levels up to {Known}, and the cluster is at {Needed}. A feature level is a data format version. "

@@ -10,6 +10,7 @@ using DEngine.Network.Access;
 using DEngine.Network.Service;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.StateMachines;
@@ -141,7 +142,7 @@ internal sealed class MachineAdmin(StoreService service, LoopCalls loop, HostedM
             throw new InvalidRequestException($"This node has no state machine of that name. Available: [{string.Join(", ", names)}].")
             { IsConfidential = true };
 
-        if (request is MachineControl.Cancel && level < FeatureLevel.Seventh)
+        if (request is MachineControl.Cancel && !EntryRules.Of(level).HasDatabaseThreads)
             throw new InvalidRequestException(
                 "Canceling a write requires feature level 0.9 (the cluster's data format version). "
                 + "Update every node, then run `dengine upgrade` (UpgradeAsync).", ErrorCodes.UpgradeRequired);
@@ -149,7 +150,8 @@ internal sealed class MachineAdmin(StoreService service, LoopCalls loop, HostedM
             throw new InvalidRequestException("Only a write of a replicated database can be canceled, and this state machine is not a database.");
 
         // The entry that raises the version would keep its low feature level permanently, so an OnVersionRaised that sets a timer could never run.
-        if (request is MachineControl.Raise && level < FeatureLevel.Fourth && machines.TryFind(request.Name)?.Machine is IJsonStateMachine { HasOwnHook: true })
+        if (request is MachineControl.Raise && !EntryRules.Of(level).HasServices
+            && machines.TryFind(request.Name)?.Machine is IJsonStateMachine { HasOwnHook: true })
             throw new InvalidRequestException(
                 "This state machine's migration method OnVersionRaised requires feature level 0.4 (the cluster's data format version). "
                 + "Run `dengine upgrade` (UpgradeAsync) first.",

@@ -77,6 +77,9 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
             case OutdatedProgram outdated:
                 _levels.OnOutdated(outdated);
                 break;
+            case OldLevelRaised raised:
+                _levels.OnRaised(raised);
+                break;
             case MembersCommitted committed:
                 WarnOfWitnesses(committed.Membership);
                 break;
@@ -90,8 +93,7 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
                 foreach (MembershipChange change in proposed.Changes) Proposed(_roles, self.Value, Describe(change, proposed));
                 break;
             case EmptyMemberFound empty when _empty.IsDue(empty.Member, _clock.Now, out _):
-                if (empty.Level >= FeatureLevel.Fifth) Empty(_engine, self.Value, empty.Member.Value, (long)empty.Wait.TotalSeconds);
-                else EmptyBelowLevel(_engine, self.Value, empty.Member.Value, empty.Level.ToString());
+                Empty(_engine, self.Value, empty.Member.Value, (long)empty.Wait.TotalSeconds);
                 break;
             case LearnerStalls stalls:
                 Stalls(_engine, self.Value, stalls.Learner.Value, stalls.Lag);
@@ -188,11 +190,6 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
         + "a majority of the voters is healthy, and no other member is being replaced. "
         + "To keep the member's original directory, stop that member now and put the directory back")]
     private static partial void Empty(ILogger logger, uint node, uint peer, long seconds);
-
-    [LoggerMessage(241, LogLevel.Warning, "[Node {Node}] Node {Peer} reports an empty data directory. That member is not replaced automatically, because "
-        + "replace_empty_after_secs requires feature level 0.5, but the cluster's feature level (its data format version) is {Level}. "
-        + "Run `dengine replace {Peer}`, and then `dengine upgrade`")]
-    private static partial void EmptyBelowLevel(ILogger logger, uint node, uint peer, string level);
 
     [LoggerMessage(EventId = 86, Message = "[Node {Node}] {Text}")]
     private static partial void OfWitness(ILogger logger, LogLevel level, uint node, string text);

@@ -125,7 +125,6 @@ internal sealed class StatusReport(NodeContext context, PeerNetwork network, Mem
         PreferenceStatus.Preferred => "preferred",
         PreferenceStatus.Waiting => "waiting",
         PreferenceStatus.Suspended => "suspended",
-        PreferenceStatus.FeatureLevelTooLow => "feature_level_too_low",
         PreferenceStatus.NotVoter => "not_voter",
         PreferenceStatus.Unreachable => "unreachable",
         PreferenceStatus.DiskFull => "storage_full",

@@ -35,19 +35,16 @@ internal static class QuotaAdmin
         return await ChangeAsync(store, caller, deletion, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// Validates a quota change. The feature level is checked here too, because a leader of release 0.4 would accept the command into its log.
-    /// </summary>
+    /// <summary>Validates a quota change, and catches up, so that a user who was just added through another node is found.</summary>
     private static async Task CheckAsync(NodeStore store, Quota change, CancellationToken cancellationToken)
     {
         if (change.ValidationError is { } error) throw new InvalidRequestException(error);
         _ = await store.Service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
-        if (store.Service.Loop.Counters.Members.Level < FeatureLevel.Fifth) throw Rejection.QuotasNeedUpgrade.ToException();
     }
 
     private static async Task<bool> ChangeAsync(NodeStore store, Caller caller, Quota change, CancellationToken cancellationToken)
     {
         byte[]? reply = await StoreCalls.ChannelOf(store.ClientFor(caller))!.ExecuteAsync(QuotaCommand.Encode(change), cancellationToken).ConfigureAwait(false);
-        return StoreReply.TryRead(reply)?.Succeeded ?? throw Rejection.QuotasNeedUpgrade.ToException();
+        return StoreReply.TryRead(reply)?.Succeeded ?? throw StoreErrors.UpgradeRequired();
     }
 }

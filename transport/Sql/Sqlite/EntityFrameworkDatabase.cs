@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 using DEngine.Sqlite;
 using Microsoft.Extensions.Options;
 
@@ -35,5 +36,5 @@ public sealed class EntityFrameworkDatabase : ReplicatedDatabase
     internal event Action<StatementList, List<object?>[]>? MigrationApplied;
 
     /// <summary>Gets whether this replica has reached the feature level that transactions need.</summary>
-    internal bool HasTransactions => Files.Lock.View.Level >= FeatureLevel.Seventh;
+    internal bool HasTransactions => EntryRules.Of(Files.Lock.View.Level).HasWriteLocks;
 }

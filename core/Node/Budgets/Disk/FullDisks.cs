@@ -45,7 +45,7 @@ internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender s
     /// <summary>Whether a peer's report of a full disk is still current.</summary>
     public bool IsFull(NodeId peer) => _full.Exists(full => full.Peer == peer);
 
-    /// <summary>Handles a peer's report of a full disk. The report is carried in a <see cref="MemoryNotice"/>, which earlier releases understand.</summary>
+    /// <summary>Handles a peer's report of a full disk.</summary>
     public void OnNotice(NodeId from, in MemoryNotice notice, TimeSpan now)
     {
         if (notice.Term != raft.Term) return;
@@ -76,21 +76,17 @@ internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender s
 
         // A node that is being added reports too, although its log does not list it yet. If it cannot store a new term, its leader receives nothing else from
         // it.
-        if (!(isFull || (raft.IsLeader && BlockGrowth)) || now < _nextNoticeAt || raft.Membership.Level < FeatureLevel.Third) return;
+        if (!(isFull || (raft.IsLeader && BlockGrowth)) || now < _nextNoticeAt) return;
         _nextNoticeAt = now + (electionTimeout / 2);
-        MemoryNotice notice = (budget ?? Unlimited).ToNotice(raft.Term, isOutgrown: false).WithFullDisk(raft.Membership.Level);
+        MemoryNotice notice = (budget ?? Unlimited).ToNotice(raft.Term, isOutgrown: false) with { IsDiskFull = true };
         foreach (ref readonly Member member in raft.Membership.Members)
         {
             if (member.Id != raft.Id && (raft.IsLeader || member.Id == raft.Leader)) sender.Send(member.Id, notice);
         }
     }
 
-    /// <summary>
-    /// Returns whether the other voters with free space are a majority. Below feature level 0.3, followers send no notices, so the absence of one proves
-    /// nothing.
-    /// </summary>
-    private bool HasQuorumWithoutLeader() =>
-        raft.Membership.Level >= FeatureLevel.Third && raft.Membership.IsQuorum(node => node != raft.Id && HasFreeSpace(node));
+    /// <summary>Returns whether the other voters with free space are a majority.</summary>
+    private bool HasQuorumWithoutLeader() => raft.Membership.IsQuorum(node => node != raft.Id && HasFreeSpace(node));
 
     private bool LacksQuorumWithFreeSpace() => raft.Membership.IsQuorum(IsReachable) && !raft.Membership.IsQuorum(HasFreeSpace);
 

@@ -85,8 +85,8 @@ internal sealed record MemoryBudget(long Bytes)
         : FullBurstBytes;
 
     /// <summary>
-    /// Creates the notice that reports this budget. The size is rounded down to an even number, because releases before 0.5 give an odd size a special meaning
-    /// (<see cref="MemoryNotice.WithFullDisk"/>).
+    /// Creates the notice that reports this budget. The size is rounded down to an even number, because release 0.8 reads an odd size as a report
+    /// of a full disk.
     /// </summary>
     public MemoryNotice ToNotice(long term, bool isOutgrown) => new(term, Bytes & ~1L, DataBytes, CountsValues, isOutgrown, HasPages);
 

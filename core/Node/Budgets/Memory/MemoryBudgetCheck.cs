@@ -36,23 +36,13 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
 
     /// <summary>The size of history when this leader last knew for every member whether it has pages, or when it became the leader.</summary>
     private long _knownHistoryBytes;
-    private MemoryBudget? _budget = options.Memory;
-    private MemoryBudget? _belowThirdLevel;
     private (MemoryNotice Notice, TimeSpan At) _lastNotice;
 
     /// <summary>The growth that the commands of earlier leaders may cause, until they are applied.</summary>
     private (long Term, StoreSize Growth) _inherited;
 
-    /// <summary>
-    /// The memory budget, or null if there is none. Below feature level 0.3, values in pages count against it, because release 0.2.0 holds them in memory, and
-    /// may run alongside or after this release.
-    /// </summary>
-    public MemoryBudget? Budget
-    {
-        get => _budget is { HasPages: true } && raft.Membership.Level < FeatureLevel.Third
-            ? _belowThirdLevel ??= _budget with { CountsValues = true, HasPages = false, DataFactorAlone = 1 } : _budget;
-        set => (_budget, _belowThirdLevel) = (value, null);
-    }
+    /// <summary>The memory budget, or null if there is none.</summary>
+    public MemoryBudget? Budget { get; set; } = options.Memory;
 
     /// <summary>The configured budget, regardless of the feature level.</summary>
     public MemoryBudget? Configured => options.Memory;
@@ -176,7 +166,7 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
     /// <summary>Sets the <see cref="MemoryBudget.BufferFactor"/>.</summary>
     public void SetBufferFactor(double factor)
     {
-        if (_budget is { } budget && budget.BufferFactor != factor) Budget = budget with { BufferFactor = factor };
+        if (Budget is { } budget && budget.BufferFactor != factor) Budget = budget with { BufferFactor = factor };
     }
 
     /// <inheritdoc cref="MemoryBudget.Shrink"/>
@@ -197,7 +187,7 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
         if (Budget is not { } budget || raft.IsLeader || raft.Leader.IsNone) return;
         MemoryNotice notice = budget.ToNotice(raft.Term, isOutgrown);
         if (_lastNotice.Notice == notice && now - _lastNotice.At < NoticeInterval) return;
-        if (raft.Membership.Level < FeatureLevel.Third || !raft.IsMember || raft.IsWitness) return;
+        if (!raft.IsMember || raft.IsWitness) return;
         _lastNotice = (notice, now);
         sender.Send(raft.Leader, notice);
     }

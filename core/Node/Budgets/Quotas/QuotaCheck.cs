@@ -30,7 +30,7 @@ internal sealed class QuotaCheck(RaftNode raft, Applier applier, MemoryBudgetChe
     /// </summary>
     private bool HasCaughtUp => applier.Applied.Term == raft.Term;
 
-    private bool MayBeChanging => applier.AppliedIndex < _changeIndex || (!HasCaughtUp && raft.Membership.Level >= FeatureLevel.Fifth);
+    private bool MayBeChanging => applier.AppliedIndex < _changeIndex || !HasCaughtUp;
 
     /// <summary>
     /// Checks a write against the quotas. This is the last check, so a write that it accepts becomes the next entry. It returns no cost, because
@@ -43,7 +43,7 @@ internal sealed class QuotaCheck(RaftNode raft, Applier applier, MemoryBudgetChe
         if (QuotaCommand.IsIn(command))
         {
             _changeIndex = raft.Log.LastIndex + 1;
-            return raft.Membership.Level < FeatureLevel.Fifth ? Rejection.QuotasNeedUpgrade : null;
+            return default;
         }
 
         Rejection? rejection = StoreCommand.IsGrant(command) ? RejectionOfGrant(write.Command.Caller, engine)
@@ -90,15 +90,10 @@ internal sealed class QuotaCheck(RaftNode raft, Applier applier, MemoryBudgetChe
 
     private Rejection? RejectionOfGrant(CallerMark caller, StoreEngine engine)
     {
+        // A caller's credentials are identified by the index of an entry, which the caller's node may have applied before this node has.
+        if (caller.LoginId > applier.AppliedIndex && caller.LoginId <= raft.Log.LastIndex) return Rejection.LeaderCatchingUp;
+        string owner = applier.Access.State.FindUserByLoginId(caller.LoginId)?.Name ?? "";
         WritesInFlight inFlight = InFlight(engine);
-        string owner = "";
-        if (raft.Membership.Level >= FeatureLevel.Fifth)
-        {
-            // A caller's credentials are identified by the index of an entry, which the caller's node may have applied before this node has.
-            if (caller.LoginId > applier.AppliedIndex && caller.LoginId <= raft.Log.LastIndex) return Rejection.LeaderCatchingUp;
-            owner = applier.Access.State.FindUserByLoginId(caller.LoginId)?.Name ?? "";
-        }
-
         if (inFlight.Changing.Users.ContainsKey(owner)) return Undecided(owner);
         (long held, long coming) = (engine.Leases.CountsByOwner.GetValueOrDefault(owner), inFlight.GrantsOf(owner));
         return CheckLimit(RejectionCause.LeaseQuota, owner, engine.Quotas.Table.Users.GetValueOrDefault(owner)?.Leases, held, coming, more: 1)

@@ -8,7 +8,7 @@ namespace DEngine.Core.Tests.Raft;
 /// <summary>A cluster writes nothing that one of its members could not read.</summary>
 public sealed class FeatureLevelTests
 {
-    private static readonly FeatureLevel Older = FeatureLevel.First;
+    private static readonly FeatureLevel Older = FeatureLevel.OldestServed;
 
     [Fact]
     public void A_cluster_is_formed_at_the_level_of_its_oldest_release()

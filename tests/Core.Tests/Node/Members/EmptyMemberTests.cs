@@ -48,16 +48,6 @@ public sealed class EmptyMemberTests
     }
 
     [Fact]
-    public void Below_the_feature_level_nothing_is_written()
-    {
-        var cluster = new AddressedCluster(voters: 3, Healing with { KnownLevel = FeatureLevel.Fourth });
-        long before = cluster[1].Raft.MembershipIndex;
-        cluster.Wipe(3);
-        cluster.Run(seconds: 30);
-        Assert.Equal(before, cluster[1].Raft.MembershipIndex);
-    }
-
-    [Fact]
     public void The_waiting_time_restarts_after_a_silence_and_the_old_directory_may_return_during_it()
     {
         var cluster = new AddressedCluster(voters: 3, Healing);

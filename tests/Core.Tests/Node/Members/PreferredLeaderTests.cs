@@ -38,7 +38,7 @@ public sealed class PreferredLeaderTests
         AddressedCluster cluster = Preferring(2);
         for (int i = 0; i < 60; i++)
         {
-            cluster.Deliver(from: 2, to: 1, new MemoryNotice(cluster[1].Raft.Term, 1 << 30, 1 << 20, false, false, false).WithFullDisk(FeatureLevel.Newest));
+            cluster.Deliver(from: 2, to: 1, new MemoryNotice(cluster[1].Raft.Term, 1 << 30, 1 << 20, false, false, false) with { IsDiskFull = true });
             cluster.Run(seconds: 0.5);
         }
 

@@ -72,6 +72,7 @@ public sealed class MessageRoundTripTests
             [
                 "PreVoteRequest: PreVoteResponse", "VoteRequest: VoteResponse", "AppendRequest: StaleTerm", "Heartbeat: StaleTerm", "SnapshotChunk: StaleTerm",
                 "ReadIndexRequest: ReadIndexResponse", "ForwardedCommand: ForwardedResult", "OrderRequest: OrderResponse",
+                "LoginNotice: LoginNotice", "LoginNotice: LoginNotice",
             ],
             from kind in Enum.GetValues<MessageKind>()
             where kind < MessageKind.ClientCommand

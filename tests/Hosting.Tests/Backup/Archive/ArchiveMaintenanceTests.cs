@@ -157,7 +157,7 @@ public sealed class ArchiveMaintenanceTests : IDisposable
         EmbeddedEngine leader = await cluster.LeaderAsync();
         LoopCounters counters = leader.Parts.Store.Service.Loop.Counters;
         await EngineCluster.UntilAsync(async () => await NumberAsync("backup_listing_overdue_seconds") > 1);
-        string problem = new ArchiveHealth(counters, _place.Path, lateSeconds: 1, static _ => "Access denied.").FindProblem(obstacle: null)!;
+        string problem = new ArchiveHealth(counters, _place.Path, lateSeconds: 1, static _ => "Access denied.").FindProblem()!;
         Assert.Contains(
             $"Node {leader.NodeId} is the leader, and reports an error: Access denied. If only node {leader.NodeId}", problem, StringComparison.Ordinal);
         Assert.Contains("dengine transfer", problem, StringComparison.Ordinal);

@@ -120,23 +120,6 @@ public sealed class ArchiveWritingTests : IDisposable
         Assert.StartsWith("k=forgotten", await _place.DescribeAsync(new RestorePoint { History = old }), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task An_updated_cluster_archives_nothing_until_it_is_upgraded_and_logs_why()
-    {
-        await using var cluster = new EngineCluster(1) { KnownLevel = FeatureLevel.Third };
-        long revision = await (await cluster.StartNodeAsync(1)).Client.PutAsync("k", "old");
-        await cluster.StopNodeAsync(1);
-        cluster.KnownLevel = FeatureLevel.Newest;
-        EmbeddedEngine engine = await cluster.StartNodeAsync(1, _place.Configure);
-        await engine.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
-        await cluster.UntilLoggedAsync("dengine upgrade");
-        Assert.Empty(_place.FilesOf("*"));
-
-        await engine.UpgradeAsync();
-        await _place.UntilArchivedAsync(revision);
-        Assert.StartsWith("k=old", await _place.DescribeAsync(point: null), StringComparison.Ordinal);
-    }
-
     [Theory]
     [InlineData("s3://key:secret@bucket/prefix", "AWS_ACCESS_KEY_ID")]
     [InlineData("gs://bucket/secret", "gs:/")]

@@ -81,19 +81,6 @@ public sealed class BatchTests
             Assert.Equal(command, (await cluster.Any.StateMachine<Echo>().ProposeBytesAsync(command)).ToArray());
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_cluster_at_an_older_feature_level_rejects_batches(bool hasServices)
-    {
-        await using EngineCluster cluster = await StartAsync(1, hasServices ? FeatureLevel.Fourth : FeatureLevel.Third);
-        cluster.KnownLevel = FeatureLevel.Newest;
-        await cluster.RestartAsync(1);
-        var rejected = await Assert.ThrowsAsync<InvalidRequestException>(() => SendAsync(cluster.Any, "a"));
-        Assert.Contains("Batches", rejected.Message, StringComparison.Ordinal);
-        Assert.Contains("dengine upgrade", rejected.Message, StringComparison.Ordinal);
-    }
-
     [Fact]
     public async Task A_skip_omits_the_entire_batch_that_halted_a_durable_state_machine()
     {
@@ -123,11 +110,10 @@ public sealed class BatchTests
         Assert.Equal(0, cluster.Any.Tally().Commands);
     }
 
-    private static async Task<EngineCluster> StartAsync(int nodes, FeatureLevel? level = null)
+    private static async Task<EngineCluster> StartAsync(int nodes)
     {
         var cluster = new EngineCluster(nodes)
         {
-            KnownLevel = level ?? FeatureLevel.Newest,
             StateMachines = { ["echo"] = () => new Echo(version: 1), ["jobs"] = () => new JobQueue() },
         };
         await cluster.StartAllAsync();

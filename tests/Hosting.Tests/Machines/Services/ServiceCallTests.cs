@@ -20,13 +20,11 @@ namespace DEngine.Hosting.Tests.Services;
 public sealed partial class ServiceCallTests
 {
     [Theory]
-    [InlineData(false, false)]
-    [InlineData(true, false)]
-    [InlineData(false, true)]
-    [InlineData(true, true)]
-    public async Task A_caller_at_a_follower_gets_replies_results_and_the_cause_of_each_failure(bool isRemote, bool isLeaderReleased)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_caller_at_a_follower_gets_replies_results_and_the_cause_of_each_failure(bool isRemote)
     {
-        await using EngineCluster cluster = await StartAsync(3, options => options.Limits.MaxValueBytes = 4096, isLeaderReleased ? FeatureLevel.Fourth : null);
+        await using EngineCluster cluster = await StartAsync(3, options => options.Limits.MaxValueBytes = 4096);
         EmbeddedEngine follower = cluster.Running.First(engine => !engine.IsLeader);
         await using DEngineClient client = cluster.ClientAt((int)follower.NodeId);
         IServiceClient Named(string name) => isRemote ? client.Service(name) : follower.Service(name);
@@ -85,15 +83,6 @@ public sealed partial class ServiceCallTests
         Assert.False(MayPropose(CallerMark.Trusted.PrependTo(call.Encode(shop).Span)));
         Assert.False(MayPropose(call.Encode([0xFF, 0xFF, 0xFF, 0xFF, 0])));
         Assert.False(MayPropose(CommandBuffer.Copy(call.Encode(shop).Span[..^1])));
-    }
-
-    [Fact]
-    public async Task A_cluster_below_the_feature_level_of_services_reports_how_to_upgrade()
-    {
-        await using EngineCluster cluster = await StartAsync(1, level: FeatureLevel.Third);
-        await using DEngineClient client = cluster.ClientAt(1);
-        await AssertRejectedAsync(client.Service("shop").SendAsync(new Buy("tea")), ErrorCodes.UpgradeRequired, "dengine upgrade");
-        await AssertRejectedAsync(cluster.Any.Service("shop").SendAsync(new Buy("tea")), ErrorCodes.UpgradeRequired, "dengine upgrade");
     }
 
     [Fact]

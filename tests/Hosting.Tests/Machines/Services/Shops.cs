@@ -7,9 +7,9 @@ namespace DEngine.Hosting.Tests.Services;
 /// <summary>Clusters that run a <see cref="Shop"/>, and their callers.</summary>
 internal static class Shops
 {
-    public static async Task<EngineCluster> StartAsync(int nodes, Action<DEngineOptions>? configure = null, FeatureLevel? level = null, int version = 1)
+    public static async Task<EngineCluster> StartAsync(int nodes, Action<DEngineOptions>? configure = null, int version = 1)
     {
-        var cluster = new EngineCluster(nodes, configure) { KnownLevel = level ?? FeatureLevel.Newest, StateMachines = { ["shop"] = () => new Shop(version) } };
+        var cluster = new EngineCluster(nodes, configure) { StateMachines = { ["shop"] = () => new Shop(version) } };
         for (int node = 1; node <= nodes; node++) await cluster.StartNodeAsync(node);
         await cluster.LeaderAsync();
         return cluster;

@@ -185,31 +185,6 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Below_level_0_5_a_key_is_rejected_and_the_steps_in_the_error_lead_to_encryption()
-    {
-        await StartAsync(keys: null, FeatureLevel.Fourth);
-        await PutAsync("old");
-        await StopAsync();
-        Assert.Contains("dengine upgrade", (await Assert.ThrowsAsync<ConfigurationException>(() => StartAsync(Keys))).Message, StringComparison.Ordinal);
-        await StartAsync(keys: null);
-        await _engine!.UpgradeAsync();
-        await StopAsync();
-        await StartAsync(Keys);
-        await PutAsync(Secret);
-        Assert.DoesNotContain(ArchivedFiles, static file => File.ReadAllText(file).Contains(Secret, StringComparison.Ordinal));
-    }
-
-    [Fact]
-    public async Task A_new_node_with_a_key_writes_nothing_while_its_cluster_is_below_level_0_5()
-    {
-        // Before it stops, a leader archives whatever it is allowed to.
-        await StartAsync(Keys, FeatureLevel.Fourth);
-        await _engine!.Client.PutAsync("key", Secret);
-        await StopAsync();
-        Assert.Empty(ArchivedFiles);
-    }
-
-    [Fact]
     public async Task A_node_does_not_start_without_its_key_file_and_does_not_echo_a_key_pasted_into_the_setting()
     {
         string line = KeyFile.Read(Keys).Newest.ToLine();
@@ -221,14 +196,14 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
 
     private Task<Session> RunAsync(params string[] command) => Session.RunWith([.. command, "--from", Archive], _address);
 
-    private async Task StartAsync(string? keys, FeatureLevel? known = null)
+    private async Task StartAsync(string? keys)
     {
         DEngineOptions options = new()
         {
             Cluster = { NodeId = 1, ListenAddress = _address, InitialCluster = [new ClusterMember { Id = 1, Address = _address }], DbRootDir = PathOf("db") },
             Backup = { To = Archive, IntervalSecs = 1, EncryptionKeyPath = keys },
         };
-        _engine = await EmbeddedEngine.StartAsync(options, new EngineServices { KnownLevel = known ?? FeatureLevel.Newest });
+        _engine = await EmbeddedEngine.StartAsync(options);
         await _engine.WaitReadyAsync().WaitAsync(Waiting.Limit);
     }
 

@@ -209,7 +209,7 @@ public sealed class LargeResponseTests(LargePagedStore store) : IClassFixture<La
         int helloBytes = Handshake.Write(hello, new ClientHello
         {
             VersionMin = 1,
-            VersionMax = Handshake.StoreVersion,
+            VersionMax = Handshake.ClientVersion,
             Role = ConnectionRole.Client,
             ClusterId = "dengine",
             Sender = NodeId.None,

@@ -21,12 +21,11 @@ internal sealed class ArchiveHealth(LoopCounters counters, string location, long
     /// <summary>The failure of a job that a restore depends on, or null if none has failed.</summary>
     private string? Failure => JobsNeededForRestore.Select(failureOf).FirstOrDefault(static text => text is not null);
 
-    /// <param name="obstacle">The reason why no node writes the archive at all, or null if some node should be writing it.</param>
     /// <returns>A description of the problem, or null if there is none.</returns>
-    public string? FindProblem(string? obstacle)
+    public string? FindProblem()
     {
         if (counters[NodeNumber.BackupAgeSeconds] is var age && age > lateSeconds)
-            return $"The writes of the last {age} s cannot be restored from the archive {location}. {obstacle ?? Advise(Failure)}";
+            return $"The writes of the last {age} s cannot be restored from the archive {location}. {Advise(Failure)}";
         if (IsOverdue<ArchiveJob.Survey>(NodeNumber.BackupListingOverdueSeconds, out long unlisted, out string? failure))
             return $"The archive {location} could not be listed for {unlisted} s, so its files may be missing. {Advise(failure)}";
         if (IsOverdue<ArchiveJob.Full>(NodeNumber.BackupFullOverdueSeconds, out long overdue, out failure))

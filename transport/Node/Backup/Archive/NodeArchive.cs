@@ -27,7 +27,6 @@ internal sealed partial class NodeArchive : IDisposable
 
     private readonly uint _node;
     private readonly long _lateSeconds;
-    private readonly FeatureLevel _levelMin;
     private readonly ILogger _log;
     private readonly Action<Exception> _onFatal;
 
@@ -45,7 +44,6 @@ internal sealed partial class NodeArchive : IDisposable
     {
         (_node, _log, _onFatal, _merges) = (options.Cluster.NodeId, log, onFatal, options.Backup.Merge);
         _lateSeconds = Math.Max(60, LateIntervals * options.Backup.IntervalSecs);
-        _levelMin = NodeEncryption.LevelOf(options.Backup);
         EncryptedArchive files = NodeEncryption.Wrap(archive, options, log);
         _guard = new KeyGuard(files, _node, log);
         Archiver = new Archiver(files, _guard, _node, OnDone);
@@ -58,17 +56,12 @@ internal sealed partial class NodeArchive : IDisposable
         _loop?.Counters is { Members.IsInitial: true, Standing: DirectoryStatus.Member, Leader.IsNone: true } ? FormingObstacle?.Lineage : null;
 
     /// <summary>The reason why a restore would not work as planned, or null if it would.</summary>
-    public string? Problem => _health?.FindProblem(Obstacle) ?? (_loop?.Counters.Role == Role.Leader ? _guard.RejectionReason : null);
-
-    /// <summary>The reason why nothing can be written to the archive yet, or null if it can be written.</summary>
-    public string? Obstacle => NeedsUpgrade ? $"The archive needs feature level {_levelMin}: run 'dengine upgrade'." : null;
+    public string? Problem => _health?.FindProblem() ?? (_loop?.Counters.Role == Role.Leader ? _guard.RejectionReason : null);
 
     /// <summary>The reason why this node cannot list the archive, or null if it can or if it is not the leader.</summary>
     public string? ListingFailure => _loop!.Counters.Role == Role.Leader ? FailureOf(typeof(ArchiveJob.Survey)) : null;
 
     private FormingObstacle? FormingObstacle { get; init; }
-
-    private bool NeedsUpgrade => _loop!.Counters.Members is { IsInitial: false } members && members.Level < _levelMin;
 
     /// <returns>The archive, or null if the node has none configured.</returns>
     /// <exception cref="ConfigurationException">This application cannot use the archive's location.</exception>
@@ -92,7 +85,6 @@ internal sealed partial class NodeArchive : IDisposable
     public void Start(NodeLoop loop)
     {
         _loop = loop;
-        if (NeedsUpgrade) WaitsForUpgrade(_log, _node, Archiver.Location, _levelMin);
         _health = new ArchiveHealth(loop.Counters, Archiver.Location, _lateSeconds, FailureOf);
         if (!_merges) MergesNothing(_log, _node, Archiver.Location);
         Archiver.Start();
@@ -225,8 +217,4 @@ internal sealed partial class NodeArchive : IDisposable
     [LoggerMessage(806, LogLevel.Warning, "[Node {Node}] The archive {Location} can no longer restore revision {Revision}. "
         + "Files were deleted, a network share is not mounted, or the nodes do not use the same archive location. A new full backup will be written")]
     private static partial void LacksFiles(ILogger logger, uint node, string location, long revision);
-
-    [LoggerMessage(805, LogLevel.Warning, "[Node {Node}] Nothing is written to the archive {Location} until the cluster is at feature level {Level} "
-        + "(the version of the formats and commands that it writes). Install this release on every node, then run 'dengine upgrade' to reach that level")]
-    private static partial void WaitsForUpgrade(ILogger logger, uint node, string location, FeatureLevel level);
 }

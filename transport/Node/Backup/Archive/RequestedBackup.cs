@@ -13,7 +13,6 @@ internal static class RequestedBackup
     public static async Task<(long Revision, string History)> WriteAsync(
         NodeArchive archive, LoopCalls loop, Administrator? by, CancellationToken cancellationToken)
     {
-        if (archive.Obstacle is { } obstacle) throw new InvalidRequestException(obstacle);
         ArchiveJob.Full job = await BeginAsync(archive, loop, by, cancellationToken).ConfigureAwait(false);
         while (await loop.AskAsync((node, _) => node.Archive!.Writer.IsInProgress(job), cancellationToken).ConfigureAwait(false))
             await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false);

@@ -96,7 +96,6 @@ internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(ter
         ("storage_full", _) => ", but its disk is full",
         ("behind", _) => ", but it has not caught up",
         ("state_machine_unavailable", _) => ", but one of its state machines is halted or missing",
-        ("feature_level_too_low", _) => ", but the preference requires feature level 0.3; run `dengine upgrade`",
         _ => "",
     };
 

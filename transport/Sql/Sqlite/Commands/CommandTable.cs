@@ -8,7 +8,7 @@ namespace DEngine.Sqlite;
 
 /// <summary>The commands that a database has registered. It is filled by the database's constructor, and can then be used from any thread.</summary>
 /// <remarks>
-/// Unlike in a service's <see cref="MessageTable"/>, names are case-sensitive, because a stored log can contain two that differ only in case. The
+/// Unlike in a service's <c>MessageTable</c>, names are case-sensitive, because a stored log can contain two that differ only in case. The
 /// application's converters and constructors run under the invariant culture, as they do when a command is applied.
 /// </remarks>
 internal sealed class CommandTable(JsonSerializerOptions? json)

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Runtime.ExceptionServices;
 using DEngine.Core.StateMachine.Locks;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 using DEngine.StateMachines;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
@@ -36,11 +37,12 @@ internal sealed class OpenTransaction
         IReplicated<ReplicatedDatabase> database, TimeSpan timeout, bool blocks, CancellationToken cancellationToken)
     {
         FileSlot files = database.Local.Files;
-        if (files.Lock.View is not { IsRunning: true } view || view.Level < FeatureLevel.Seventh || files.Existing is not { Writer.SchemaVersion: > 0 })
+        if (files.Lock.View is not { IsRunning: true } view || !EntryRules.Of(view.Level).HasWriteLocks
+            || files.Existing is not { Writer.SchemaVersion: > 0 })
         {
             // A query waits for the replica or says why it has halted, and creates a new database.
             (await QueryRunner.OpenAsync(database, Consistency.Linearizable, blocks, cancellationToken).ConfigureAwait(false)).Dispose();
-            if (files.Lock.View.Level < FeatureLevel.Seventh) throw TransactionErrors.NeedsUpgrade();
+            if (!EntryRules.Of(files.Lock.View.Level).HasWriteLocks) throw TransactionErrors.NeedsUpgrade();
         }
 
         var via = (IWriteLockSender)database;

@@ -186,11 +186,11 @@ public sealed class LeaderChangeTests
     [InlineData(2000, MembershipStatus.NotCaughtUp)]
     internal void The_feature_level_is_raised_only_if_every_member_has_responded_within_an_election_timeout(int silentMs, MembershipStatus status)
     {
-        ScriptedRaft n1 = new ScriptedRaft(Parse("1 2 3l").With(FeatureLevel.None)).Lead();
+        ScriptedRaft n1 = new ScriptedRaft(Parse("1 2 3l")).Lead();
         n1.Pass(Ms(silentMs));
         n1.ReceiveFrom(2);
         Assert.Equal(status, n1.Raft.RaiseFeatureLevel(n1.Now, out FeatureLevel level));
-        FeatureLevel expected = status == MembershipStatus.Proposed ? FeatureLevel.Newest : FeatureLevel.None;
+        FeatureLevel expected = status == MembershipStatus.Proposed ? FeatureLevel.Newest : FeatureLevel.OldestServed;
         Assert.Equal((expected, expected), (level, n1.Raft.Membership.Level));
     }
 

@@ -59,7 +59,7 @@ public sealed class MembershipBytesTests
     [InlineData(FirstRoleAt + 22, 0xff)]
     public void An_unknown_version_level_role_or_attribute_unordered_ids_and_an_address_that_is_not_text_are_rejected(int at, byte value)
     {
-        byte[] bytes = MembershipFormat.Write(Parse("1 2"));
+        byte[] bytes = MembershipFormat.Write(Parse("1 2").With(FeatureLevel.First));
         bytes[at] = value;
         Assert.Null(MembershipFormat.TryRead(bytes));
     }

@@ -36,7 +36,9 @@ internal static class Roster
         string[] words = text.Split(' ')[(isInitial ? 1 : 0)..];
         IEnumerable<Member> members = words.Where(word => word[^1] != '!').Select(word => ParseMember(isInitial ? word + '?' : word));
         IEnumerable<NodeId> removed = words.Where(word => word[^1] == '!').Select(word => ParseMember(word).Id);
-        return isInitial ? new Membership(members, isInitial: true) : new Membership(members, history: Formed, level: FeatureLevel.First, removed: removed);
+        return isInitial
+            ? new Membership(members, isInitial: true)
+            : new Membership(members, history: Formed, level: FeatureLevel.OldestServed, removed: removed);
     }
 
     public static Entry Noop(long term, long index) => new(new LogPosition(term, index), EntryKind.Noop, default);

@@ -18,7 +18,7 @@ public sealed class RoundTests
     {
         ScriptedRaft node = Leading().Wait(100);
         Assert.True(node.Raft.RequestRead(default, TimeSpan.MaxValue, node.Now));
-        Assert.Equal([new Heartbeat(3, 4, 1)], node.Tick().SentTo<object>(2));
+        Assert.Equal(new Heartbeat(3, 4, 1), Assert.IsType<Heartbeat>(Assert.Single(node.Tick().SentTo<object>(2))) with { Time = default });
         Assert.Equal(4, TakeReadIndex(node.Confirmed(2)));
     }
 

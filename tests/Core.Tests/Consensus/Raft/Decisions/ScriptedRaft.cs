@@ -28,7 +28,7 @@ internal sealed class ScriptedRaft : INetwork
     public static readonly NodeId N4 = new(4);
     public static readonly TimeSpan OneTick = TimeSpan.FromTicks(1);
     public static readonly HistoryId Formed = new(0, 7, 7);
-    public static readonly Incarnation FirstIncarnation = new(1, 1, FeatureLevel.First);
+    public static readonly Incarnation FirstIncarnation = new(1, 1, FeatureLevel.OldestServed);
 
     private readonly MessageDecoder _decoder = new();
     private List<SentMessage> _letters = [];
@@ -100,7 +100,8 @@ internal sealed class ScriptedRaft : INetwork
         IEnumerable<Core.Members.Member> listed = words.Where(word => word[0] != 'x').Select(word => new Core.Members.Member(
             IdOf(word), word[0] == '(' ? MembershipRole.Learner : MembershipRole.Voter, areNamed ? DirectoryOf(IdOf(word).Value) : default,
             areNamed ? FirstIncarnation : default, word.Contains('w') ? MemberAttributes.Witness : MemberAttributes.None));
-        return new Membership(listed, isInitial, areNamed ? Formed : default, removed: words.Where(word => word[0] == 'x').Select(IdOf));
+        FeatureLevel level = isInitial ? FeatureLevel.None : FeatureLevel.OldestServed;
+        return new Membership(listed, isInitial, areNamed ? Formed : default, level, removed: words.Where(word => word[0] == 'x').Select(IdOf));
     }
 
     public static Entry MembersEntry(LogPosition position, string members, bool areNamed = false) =>

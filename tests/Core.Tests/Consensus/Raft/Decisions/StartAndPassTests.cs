@@ -93,7 +93,7 @@ public sealed class StartAndPassTests
     {
         ScriptedRaft node = Leading().Change(3, MembershipTarget.Removed).Sync().Accepted(3);
         Assert.NotNull(node.Raft.ProgressOf(N3));
-        Assert.Equal([new Heartbeat(3, 5, 0)], node.Accepted(2).SentTo<object>(3));
+        Assert.Equal(5, Assert.IsType<Heartbeat>(Assert.Single(node.Accepted(2).SentTo<object>(3))).CommitIndex);
         Assert.Null(node.Raft.ProgressOf(N3));
     }
 

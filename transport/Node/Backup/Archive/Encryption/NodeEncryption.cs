@@ -11,12 +11,6 @@ namespace DEngine.Archive;
 /// <summary>Handles <c>backup.encryption_key_path</c> for a node, both when its configuration is validated and at startup.</summary>
 internal static partial class NodeEncryption
 {
-    /// <summary>
-    /// Returns the feature level that a leader requires before it writes the archive. A key raises it, because release 0.4 cannot read encrypted files, and a
-    /// node with a key never writes unencrypted ones.
-    /// </summary>
-    public static FeatureLevel LevelOf(BackupOptions options) => options.EncryptionKeyPath is null ? FeatureLevel.Fourth : FeatureLevel.Fifth;
-
     public static void Check(BackupOptions options, ConfigurationDiagnostics ledger, ReadingPurpose purpose)
     {
         if (options.EncryptionKeyPath is not { } path || !ledger.AreUsable(FieldPaths.BackupKey)) return;
@@ -25,21 +19,6 @@ internal static partial class NodeEncryption
         if (ArchiveKey.ContainsKey(path)) ledger.ReportAcross(FieldPaths.BackupKey, "a key", $"the path of {KeyFile.Allowed}");
         else if (options.To is null) ledger.Notice($"{FieldPaths.BackupKey}: has no effect without {FieldPaths.BackupTo}; it encrypts only the archive");
         else if (purpose != ReadingPurpose.Offline) CheckFile(path, ledger);
-    }
-
-    /// <param name="options">The node's backup options.</param>
-    /// <param name="members">
-    /// The membership that is stored in the node's directory. A new node learns the feature level later, and its archive writer then waits for
-    /// <see cref="LevelOf"/>.
-    /// </param>
-    /// <exception cref="ConfigurationException">The cluster's level is too low for a key.</exception>
-    public static void ThrowIfLevelTooLow(BackupOptions options, Membership? members)
-    {
-        if (options is not { To: not null, EncryptionKeyPath: not null } || members is not { IsInitial: false } || members.Level >= LevelOf(options)) return;
-        throw Rejection(
-            $"a key, while this node's cluster is at feature level {members.Level}",
-            $"a key at feature level {LevelOf(options)} or later. "
-            + "Start the node without this setting, update every node, run 'dengine upgrade', and then set it again");
     }
 
     /// <exception cref="ConfigurationException">The key file cannot be used.</exception>
