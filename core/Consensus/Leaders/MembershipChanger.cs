@@ -64,12 +64,12 @@ internal sealed class MembershipChanger(
     }
 
     /// <summary>
-    /// Raises the feature level of an older release's data to the oldest that is served (Z14). This waits for no other member, because the handshake rejects
+    /// Raises the feature level of an older release's data to the oldest that is served (Z14). This needs only a majority, because the handshake rejects
     /// every release that does not support that level.
     /// </summary>
     public void RaiseOldLevel()
     {
-        if (!log.HasOldLevel || !log.HasCommittedInTerm || IsBusy) return;
+        if (!log.HasOldLevel || !log.HasCommittedInTerm || IsBusy || time.AwaitsVoterDate) return;
         state.Report(new OldLevelRaised(Membership.Level));
         Append(Membership.WithDirectories(DirectoryOf, Membership.History).With(FeatureLevel.OldestServed));
         log.OnOldLevelRaised();

@@ -43,6 +43,12 @@ internal sealed class Timekeeper(RaftState state, Func<TimeSpan, long?> dateMsAt
     /// <summary>Whether the voters' clocks no longer agree with the date that the log has recorded.</summary>
     public bool HasDateChanged => DateToRecord() != _recordedDate;
 
+    /// <summary>
+    /// Whether the log's first date should wait for a voter's clock, because no earlier date can break a tie. A voter that is down gets one election timeout.
+    /// </summary>
+    public bool AwaitsVoterDate => _recordedDate is null && OwnDateMs is not null && state.Now - _votesRequestedAt < state.Options.ElectionTimeoutMax
+        && _voterDates.LacksVoter(state.Membership.Voters, state.Id);
+
     private long? OwnDateMs => dateMsAt(state.Now) is { } dateMs ? EntryDate.Clamp(dateMs) : null;
 
     public TimeSpan ClusterTimeAt(TimeSpan now) => _clock.Stamp(now);

@@ -13,6 +13,17 @@ internal sealed class VoterDates
     private readonly List<Reading> _readings = [];
     private readonly List<long> _dates = [];
 
+    /// <summary>Whether the date depends on the clock of a voter that has not reported it yet.</summary>
+    public bool LacksVoter(ReadOnlySpan<NodeId> voters, NodeId self)
+    {
+        foreach (NodeId voter in voters)
+        {
+            if (voter != self && IndexOf(voter) < 0) return voters.Length >= OutvotingVotersMin;
+        }
+
+        return false;
+    }
+
     /// <summary>Records a member's clock, which the member read at some time between <paramref name="askedAt"/> and <paramref name="now"/>.</summary>
     /// <returns>Whether this is the first reading of that member.</returns>
     public bool OnDateReceived(NodeId member, long dateMs, TimeSpan askedAt, TimeSpan now)
