@@ -40,7 +40,7 @@ internal sealed partial class Node
                     break;
                 case DigestNotice m: node._digests.OnNotice(from, m); break;
                 case DigestReport m: node._digests.OnReport(from, m); break;
-                case MemoryNotice { IsDiskFull: true } m: node._fullDisks.OnNotice(from, m, now); break;
+                case MemoryNotice { ReportsFullDisk: true } m: node._fullDisks.OnNotice(from, m, now); break;
                 case MemoryNotice m: node.Memory.OnNotice(from, m, now); break;
                 case StateWanted m: node._raft.OnStateWanted(from, m, now); break;
                 case ValueRequest m:

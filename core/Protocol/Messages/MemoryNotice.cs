@@ -25,6 +25,9 @@ internal readonly record struct MemoryNotice(long Term, long Bytes, long DataByt
     /// <summary>Whether the sender's disk accepts no new data.</summary>
     public bool IsDiskFull { get; init; }
 
+    /// <summary>Whether the notice reports a full disk. Below level 0.5, release 0.8 reports one as an odd size that is outgrown.</summary>
+    public bool ReportsFullDisk => IsDiskFull || (IsOutgrown && (Bytes & 1) == 1);
+
     public static MemoryNotice Read(ref BodyReader body)
     {
         var notice = new MemoryNotice(body.Term(), body.Int64(min: 0), body.Int64(min: 0), body.Boolean(), body.Boolean(), body.Boolean());

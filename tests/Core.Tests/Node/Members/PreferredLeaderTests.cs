@@ -32,13 +32,17 @@ public sealed class PreferredLeaderTests
         Assert.Equal((N1, 0), (LeaderOf(cluster), Attempts(cluster)));
     }
 
-    [Fact]
-    public void A_node_with_a_full_disk_is_passed_over_until_it_has_space()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_node_with_a_full_disk_is_passed_over_until_it_has_space(bool hasFormOfPreviousRelease)
     {
         AddressedCluster cluster = Preferring(2);
         for (int i = 0; i < 60; i++)
         {
-            cluster.Deliver(from: 2, to: 1, new MemoryNotice(cluster[1].Raft.Term, 1 << 30, 1 << 20, false, false, false) with { IsDiskFull = true });
+            var notice = new MemoryNotice(cluster[1].Raft.Term, 1 << 30, 1 << 20, false, false, false);
+            notice = hasFormOfPreviousRelease ? notice with { Bytes = notice.Bytes + 1, IsOutgrown = true } : notice with { IsDiskFull = true };
+            cluster.Deliver(from: 2, to: 1, notice);
             cluster.Run(seconds: 0.5);
         }
 
