@@ -12,10 +12,16 @@ internal static class TextInput
 
     public static StreamReader Open(Stream stream) => new(stream, Strict);
 
+    /// <exception cref="DecoderFallbackException">The bytes are not valid in their encoding.</exception>
     public static string Decode(byte[] bytes)
     {
         using StreamReader reader = Open(new MemoryStream(bytes));
-        return reader.ReadToEnd();
+        string text = reader.ReadToEnd();
+
+        // The reader's own encodings replace invalid bytes, which would change a key or a value without an error.
+        if (reader.CurrentEncoding != Strict)
+            _ = Encoding.GetEncoding(reader.CurrentEncoding.CodePage, EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback).GetCharCount(bytes);
+        return text;
     }
 
     /// <summary>Returns whether JSON that begins with this byte can be parsed without being decoded and copied, because it has no byte order mark.</summary>

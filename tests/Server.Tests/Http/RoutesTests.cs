@@ -55,7 +55,8 @@ public sealed class RoutesTests(ServedNode node) : IClassFixture<ServedNode>
         Assert.Equal("v", (await node.Get("/get?key=marked")).Field("value").GetString());
         Assert.Equal(200, (await node.Post("/put", Encoding.Unicode.GetBytes("\uFEFF{\"key\":\"marked\",\"value\":\"ä\"}"))).Code);
         Assert.Equal("ä", (await node.Get("/get?key=marked")).Field("value").GetString());
-        Assert.Equal(400, (await node.Post("/put", [0xFF, 0xFE, 0x7B])).Code);
+        byte[] loneSurrogate = [.. Encoding.Unicode.GetBytes("\uFEFF{\"key\":\"lone\",\"value\":\""), 0x3D, 0xD8, .. Encoding.Unicode.GetBytes("\"}")];
+        Assert.Equal(400, (await node.Post("/put", loneSurrogate)).Code);
         byte[] latin1 = [.. "\uFEFF"u8, .. Encoding.Latin1.GetBytes("{\"key\":\"marked\",\"value\":\"ä\"}")];
         Assert.Contains("not valid UTF-8", (await node.Post("/put", latin1)).Body, StringComparison.Ordinal);
     }
