@@ -10,7 +10,7 @@ namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
 /// Executes all commands of the key-value store, regardless of where it keeps its values. Not thread-safe. Until history begins, its behavior, digests and
-/// snapshots match those of release 0.1.0, which other nodes in the cluster may still run.
+/// snapshots match those of release 0.1.0, whose entries may be replayed.
 /// </summary>
 internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
 {

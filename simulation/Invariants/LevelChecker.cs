@@ -1,13 +1,9 @@
 using DEngine.Core.Members;
 using DEngine.Core.Persistence;
 using DEngine.Core.Snapshots;
-using DEngine.Protocol.Access;
-using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
-using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
-using DEngine.Protocol.Quotas;
 using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Invariants;

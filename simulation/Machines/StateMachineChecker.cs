@@ -3,7 +3,6 @@ using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Services;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;

@@ -1,6 +1,5 @@
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;

@@ -2,7 +2,6 @@ using DEngine.Core.Persistence;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Sessions;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Storage.Directories;
 using DEngine.Storage.Disk;

@@ -60,7 +60,8 @@ public sealed partial class ModuleTests
             let target = new Uri(new Uri($"file:///{project}"), match.Groups[1].Value).AbsolutePath[1..]
             where LayerOf(target) > LayerOf(project)
             select new Finding(project, $"references {target}"),
-            $"The folders depend on each other in one direction: {string.Join(" <- ", order)}");
+            $"The folders depend on each other in one direction: {string.Join(" <- ", order)}",
+            new Excepted("transport/Integrations/Aspire/Hosting/DEngine.Aspire.Hosting.csproj", "packs the server's files, and uses none of its code"));
     }
 
     [Fact]

@@ -71,6 +71,7 @@ public sealed partial class WordingTests
             select finding,
             Rule,
             new Excepted("ClientAnswer", "named after its released MessageKind"),
+            new Excepted("FillAnswer", "named after its released MessageKind"),
             new Excepted("ValueAnswer", "named after its released MessageKind"),
             new Excepted("FillAnswerTests", "named after the released type that it tests"),
             new Excepted("DamageStep", "named after the scenario verb"),

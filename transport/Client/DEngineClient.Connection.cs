@@ -9,8 +9,6 @@ using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 using DEngine.Protocol.Wire.Frames;
-using DEngine.Services;
-using DEngine.Store;
 using DEngine.Threads;
 using DEngine.Tracing;
 

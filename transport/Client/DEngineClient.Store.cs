@@ -1,4 +1,3 @@
-using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;

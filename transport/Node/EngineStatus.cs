@@ -1,4 +1,3 @@
-using System.Text.Json.Serialization;
 using DEngine.Runtime.EventLoop;
 
 namespace DEngine;

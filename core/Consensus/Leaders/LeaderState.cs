@@ -111,7 +111,7 @@ internal sealed class LeaderState
     /// <summary>Appends the no-op with which a term usually begins, so that the leader can commit the entries of earlier terms (paper §8).</summary>
     public void AppendNoop() => _log.Append(EntryKind.Noop, ReadOnlyMemory<byte>.Empty);
 
-    /// <summary>Appends an entry. Returns false, and appends nothing, during a leadership transfer.</summary>
+    /// <summary>Appends an entry. Returns false, and appends nothing, unless this leader <see cref="TakesProposals"/>.</summary>
     public bool Propose(EntryKind kind, ReadOnlyMemory<byte> payload, out LogPosition position)
     {
         position = default;

@@ -1,6 +1,5 @@
 using DEngine.Core.Replication;
 using DEngine.Core.Witnesses;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;

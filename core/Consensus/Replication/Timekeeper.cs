@@ -1,5 +1,4 @@
 using DEngine.Core.Raft;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;

@@ -1,5 +1,4 @@
 using System.Buffers;
-using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Replicas;

@@ -3,7 +3,6 @@ using DEngine.Core.Output;
 using DEngine.Core.Raft;
 using DEngine.Core.StateMachine.Access;
 using DEngine.Protocol.Access;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -12,7 +11,7 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Core.Nodes;
 
 /// <summary>
-/// Shares each node's <see cref="CredentialCache"/> with every other member that stores data, from feature level 0.3. The cache holds proofs, which record
+/// Shares each node's <see cref="CredentialCache"/> with every other member that stores data. The cache holds proofs, which record
 /// that a password has been verified or that a token is in use. When a node fails, its clients then need no slow password hash at the next node, and their
 /// tokens remain valid there. A new proof is sent immediately. All proofs are sent over a new connection, and periodically in case a frame was dropped.
 /// The <see cref="TokenKeys"/> travel as proofs too.

@@ -3,7 +3,6 @@ using DEngine.Core.Members;
 using DEngine.Core.Output;
 using DEngine.Core.Raft;
 using DEngine.Core.Snapshots;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;

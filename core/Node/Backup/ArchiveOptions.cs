@@ -1,5 +1,3 @@
-using DEngine.Protocol.Identity;
-
 namespace DEngine.Core.Archive;
 
 /// <summary>

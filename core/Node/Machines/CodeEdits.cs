@@ -2,7 +2,6 @@ using DEngine.Core.Raft;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Replicas;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 

@@ -6,7 +6,6 @@ using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Replicas;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;

@@ -2,7 +2,6 @@ using DEngine.Core.Pacing;
 using DEngine.Core.Raft;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Core.StateMachine.Services;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Services;

@@ -4,7 +4,6 @@ using DEngine.Core.Raft;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Replicas;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;

@@ -1,5 +1,4 @@
 using DEngine.Core.Output;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Orders;

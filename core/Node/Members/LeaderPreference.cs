@@ -4,7 +4,6 @@ using DEngine.Core.Members;
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
 using DEngine.Core.Replication;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Primitives;
 

@@ -3,7 +3,6 @@ using DEngine.Core.Pacing;
 using DEngine.Core.Raft;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 
 namespace DEngine.Core.Nodes;

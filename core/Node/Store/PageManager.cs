@@ -5,7 +5,6 @@ using DEngine.Core.Raft;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;

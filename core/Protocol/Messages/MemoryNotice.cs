@@ -1,4 +1,3 @@
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 

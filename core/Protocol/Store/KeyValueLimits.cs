@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace DEngine.Protocol.KeyValue;
 
 /// <summary>

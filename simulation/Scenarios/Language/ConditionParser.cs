@@ -74,7 +74,7 @@ internal sealed class ConditionParser(RunPlan plan)
     }
 
     /// <summary>Parses a node condition, and returns a function that creates the condition for any node.</summary>
-    private Func<int, Condition> ReadNodeCondition(Words words, int example)
+    private static Func<int, Condition> ReadNodeCondition(Words words, int example)
     {
         string word = words.Next($"a condition for n{example + 1}");
         switch (word)

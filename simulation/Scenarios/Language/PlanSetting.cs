@@ -8,7 +8,6 @@ using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Sessions;
-using DEngine.Protocol.Identity;
 using DEngine.Simulation.Machines;
 using DEngine.Simulation.Machines.Catalog;
 using DEngine.Simulation.Machines.Outages;

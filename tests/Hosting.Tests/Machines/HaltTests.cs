@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using DEngine.Core.StateMachine;
 using DEngine.Hosting.Tests.Engine;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
 using Jobs;
 

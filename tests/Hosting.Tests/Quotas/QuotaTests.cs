@@ -3,7 +3,6 @@ using DEngine.Configuration;
 using DEngine.Hosting.Tests.Access;
 using DEngine.Hosting.Tests.Engine;
 using DEngine.Network.Access;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Quotas;
 using DEngine.Quotas;
 

@@ -1,6 +1,5 @@
 using DEngine.Configuration;
 using DEngine.Hosting.Tests.Engine;
-using DEngine.Protocol.Identity;
 
 namespace DEngine.Hosting.Tests.Store;
 

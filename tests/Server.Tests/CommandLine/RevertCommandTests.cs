@@ -126,7 +126,6 @@ public sealed class RevertCommandTests(ServedNode node, SecuredNode secured) : I
     [InlineData("--prefix p/ --revision 0 --yes", "a whole number of at least 1")]
     [InlineData("--prefix p/ --revision 999999999 --yes", "is in the future")]
     [InlineData("--prefix p/ --revision 1 --lineage 1 --yes", "--lineage requires --from")]
-    [InlineData("--prefix p/ --revision 1 --lineage 1 --yes", "--lineage requires --from")]
     [InlineData("--prefix p/ --revision 1 --archive-key k --yes", "--archive-key applies only to an archive")]
     [InlineData("--prefix p/ --revision 1 --from ftp://host/a --yes", "Specify a directory, or s3://")]
     public async Task A_usage_error_explains_what_to_type(string arguments, string words)

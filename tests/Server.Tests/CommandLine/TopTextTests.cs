@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Json;
 using DEngine.Load;
 using DEngine.Network.Limits;
 using DEngine.Network.Requests;
@@ -54,15 +53,6 @@ public sealed class TopTextTests
         foreach (string row in (string[])["user u12-", " 12/k", "user leaker at 10.0.0.9", "data1/*"])
             Assert.Contains(lines, line => line.Contains(row, StringComparison.Ordinal));
         Assert.Contains("data9/*", TopText.Of(top), StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void A_response_from_release_0_4_is_shown()
-    {
-        const string Rates = """{"requests":5,"bytes":50,"errors":0,"mostly":"/put"}""";
-        TopResponse top = JsonSerializer.Deserialize(
-            $$"""{"seconds":10,"nodes":[],"total":{{Rates}},"callers":[{"user":"app","per_second":{{Rates}}}],"prefixes":[]}""", TopJson.Default.TopResponse)!;
-        Assert.Matches("100% requests .* /put +user app", TopText.Of(top));
     }
 
     private void Add(string user, string method, string key, int requests, int bytes, int ms)

@@ -1,5 +1,3 @@
-using DEngine.Protocol.Identity;
-
 namespace DEngine.Server.Tests.Processes;
 
 /// <summary>Runs an application with a replicated service on a small volume, and then fills the volume with an unrelated file.</summary>

@@ -22,7 +22,7 @@ internal sealed record CallerLoad(string? User, string? Address, Tally Tally, st
 /// <param name="Callers">The load of each caller, in no particular order.</param>
 /// <param name="Keys">The load by key prefix. Its total is that of the whole node, including requests that name no key.</param>
 /// <param name="Data">The sizes of the stored data, or null if they were not requested or the node stores no keys.</param>
-/// <param name="Held">The resources that callers hold, or null if the node runs a release before 0.5.</param>
+/// <param name="Held">The resources that callers hold, or null if they have not been counted.</param>
 internal sealed record NodeLoad(
     double Seconds, bool IsEstimate, IReadOnlyList<CallerLoad> Callers, PrefixTree Keys, DataSizes? Data = null, NodeHoldings? Held = null)
 {

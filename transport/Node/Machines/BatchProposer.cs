@@ -2,8 +2,6 @@ using DEngine.Core.StateMachine.Named;
 using DEngine.Events;
 using DEngine.Network.Service;
 using DEngine.Protocol.Client;
-using DEngine.Protocol.KeyValue;
-using DEngine.Protocol.Messages;
 using DEngine.Protocol.Services;
 using DEngine.Threads;
 
@@ -24,7 +22,7 @@ internal sealed class BatchProposer(StoreService service, HostedMachine hosted, 
         return NamedStateMachine.TryReadReply(kept, out ReadOnlyMemory<byte> replies) ? BatchReplies.Split(replies, count) : throw ErrorIn(kept);
     }
 
-    private static DEngineException ErrorIn(byte[] kept)
+    private static UnknownOutcomeException ErrorIn(byte[] kept)
     {
         if (ServiceReply.TryRead(kept) is { Status: ServiceStatus.Deferred } deferred) return new UnknownOutcomeException(deferred.Text);
         return new UnknownOutcomeException(

@@ -4,7 +4,6 @@ using DEngine.Core.StateMachine.Named;
 using DEngine.Network.Requests;
 using DEngine.Network.Service;
 using DEngine.Protocol.Client;
-using DEngine.Threads;
 
 namespace DEngine.StateMachines;
 

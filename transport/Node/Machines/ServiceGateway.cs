@@ -9,8 +9,6 @@ using DEngine.Network.Access;
 using DEngine.Network.Limits;
 using DEngine.Network.Requests;
 using DEngine.Network.Service;
-using DEngine.Protocol.Client;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Services;
 using DEngine.Services;

@@ -2,7 +2,6 @@ using DEngine.Network.Service;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Services;
 using DEngine.Services;
-using DEngine.Threads;
 
 namespace DEngine.StateMachines;
 

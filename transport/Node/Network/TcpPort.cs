@@ -11,7 +11,6 @@ using DEngine.Network.Responses;
 using DEngine.Network.Tls;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
-using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Greeting;
 using DEngine.Runtime.EventLoop;
 using DEngine.Runtime.Polling;

@@ -1,7 +1,5 @@
 using DEngine.Network.Access;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
-using DEngine.Protocol.Messages;
 using DEngine.Protocol.Quotas;
 using DEngine.Store;
 using DEngine.Tls;

@@ -24,7 +24,7 @@ internal sealed record JoinRequest(uint NodeId, string? Address);
 
 internal sealed record MembersRequest(uint[] NodeIds, uint[]? Remove = null);
 
-/// <summary>The body of an accept-loss request. A flag that is off is omitted, because a node of release 0.3.0 rejects fields that it does not know.</summary>
+/// <summary>The body of an accept-loss request. A flag that is off is omitted.</summary>
 internal sealed record AcceptLossRequest(uint[] GiveUp, bool? EmptyStore, bool? DryRun);
 
 [JsonSourceGenerationOptions(

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Sqlite;
 using Microsoft.Extensions.Options;

@@ -3,7 +3,6 @@ using DEngine.Core.Memory;
 using DEngine.Core.Nodes;
 using DEngine.Core.Output;
 using DEngine.Core.Raft;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 

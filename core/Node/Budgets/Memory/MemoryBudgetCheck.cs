@@ -5,7 +5,6 @@ using DEngine.Core.Raft;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.Writes;
 using DEngine.Protocol.Client;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
@@ -44,7 +43,7 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
     /// <summary>The memory budget, or null if there is none.</summary>
     public MemoryBudget? Budget { get; set; } = options.Memory;
 
-    /// <summary>The configured budget, regardless of the feature level.</summary>
+    /// <summary>The configured budget, which <see cref="Budget"/> may replace while the node runs.</summary>
     public MemoryBudget? Configured => options.Memory;
 
     /// <summary>The number of commands that this node has rejected as the leader, because a voter had no memory for them.</summary>

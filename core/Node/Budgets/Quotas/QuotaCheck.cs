@@ -6,7 +6,6 @@ using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Quotas;
 using DEngine.Core.Writes;
 using DEngine.Protocol.Access;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Quotas;

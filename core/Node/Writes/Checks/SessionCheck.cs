@@ -1,6 +1,4 @@
-using DEngine.Core.Raft;
 using DEngine.Core.StateMachine.Access;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 

@@ -1,5 +1,3 @@
-using DEngine.Protocol.Client;
-
 namespace DEngine;
 
 /// <summary>

@@ -34,13 +34,7 @@ internal sealed class AddressedCluster
     /// <param name="voters">n1 to n{voters} form the cluster.</param>
     /// <param name="edits">The members that the nodes' files list differently from the log.</param>
     public AddressedCluster(int voters, params Member[] edits)
-        : this(voters, FeatureLevel.Newest, edits)
-    {
-    }
-
-    /// <summary>Creates a cluster in which n1 runs a release whose newest feature level is the given one.</summary>
-    public AddressedCluster(int voters, FeatureLevel levelOfFirst, params Member[] edits)
-        : this(voters, Options with { KnownLevel = levelOfFirst }, edits)
+        : this(voters, Options, edits)
     {
     }
 

@@ -2,7 +2,6 @@ using DEngine.Core.Orders;
 using DEngine.Core.StateMachine.Access;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Members;
@@ -14,7 +13,7 @@ namespace DEngine.Core.Tests.AdminRequests;
 /// <summary>The leader authorizes what a follower forwards, regardless of what that follower concluded about the caller (A1).</summary>
 public sealed class CallerTests
 {
-    private AddressedCluster _cluster = new(voters: 3);
+    private readonly AddressedCluster _cluster = new(voters: 3);
 
     public CallerTests() => AddAdministrator();
 

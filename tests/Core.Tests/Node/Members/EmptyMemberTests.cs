@@ -1,7 +1,6 @@
 using DEngine.Core.Identity;
 using DEngine.Core.Members;
 using DEngine.Core.Raft;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;

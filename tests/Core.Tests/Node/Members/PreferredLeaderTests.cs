@@ -1,5 +1,4 @@
 using DEngine.Core.Orders;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Messages;

@@ -3,7 +3,6 @@ using System.Text;
 using DEngine.Core.StateMachine;
 using DEngine.Hosting.Tests.Engine;
 using DEngine.Hosting.Tests.Machines.Durable;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Services;
 using DEngine.Tests.Durable;
 using Jobs;

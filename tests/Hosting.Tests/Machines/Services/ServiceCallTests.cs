@@ -5,7 +5,6 @@ using DEngine.Hosting.Tests.Access;
 using DEngine.Hosting.Tests.Engine;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Services;

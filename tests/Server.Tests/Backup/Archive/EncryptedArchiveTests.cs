@@ -1,7 +1,6 @@
 using System.Globalization;
 using DEngine.Archive;
 using DEngine.Configuration;
-using DEngine.Protocol.Identity;
 using DEngine.Server.Tests.CommandLine;
 
 namespace DEngine.Server.Tests.Archives;

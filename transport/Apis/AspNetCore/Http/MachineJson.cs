@@ -60,10 +60,8 @@ internal static class MachineJson
 
     /// <summary>Writes the lists of handlers and calls, whose failures only the leader knows.</summary>
     /// <param name="json">A writer that is positioned inside an object.</param>
-    /// <param name="details">This node's details, which are used for any list that the leader did not supply.</param>
-    /// <param name="leaderLists">
-    /// The output of this method on the leader, or null if it is not available. A leader that runs release 0.4.0 supplies only the first list.
-    /// </param>
+    /// <param name="details">This node's details, which are used if the leader's lists are not available.</param>
+    /// <param name="leaderLists">The output of this method on the leader, or null if it is not available.</param>
     public static void WriteHandlers(Utf8JsonWriter json, StateMachineDetails details, JsonElement? leaderLists)
     {
         Write("handlers", details.Handlers, WriteEventHandler);
@@ -72,7 +70,7 @@ internal static class MachineJson
 
         void Write<T>(string name, IReadOnlyList<T> own, Action<Utf8JsonWriter, T> writeFields)
         {
-            if (leaderLists is { } lists && lists.TryGetProperty(name, out JsonElement list))
+            if (leaderLists?.GetProperty(name) is { } list)
             {
                 json.WritePropertyName(name);
                 json.WriteRawValue(JsonMarshal.GetRawUtf8Value(list), skipInputValidation: true);

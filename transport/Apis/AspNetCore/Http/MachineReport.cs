@@ -16,11 +16,8 @@ internal sealed class MachineReport(StateMachineDetails details, NodeParts parts
         StateMachineDetails details =
             await parts.Inspector.GetStateMachineAsync(Callers.Of(context), name, rowsMax, withState, context.RequestAborted).ConfigureAwait(false);
         if (details.Handlers.Count + details.CallHandlers.Count == 0) return new(details, parts, leadersHandlers: null, withState);
-
-        // A leader that runs release 0.4.0 rejects this parameter. No call can be pending in its cluster, so it never receives it.
-        string calls = details.CallHandlers.Any(static handler => handler.Pending > 0) ? $"&calls={rowsMax}" : "";
-        return new(details, parts,
-            await AskLeaderAsync(context, parts.View, $"/machines/handlers?name={Uri.EscapeDataString(name)}{calls}").ConfigureAwait(false), withState);
+        string path = $"/machines/handlers?name={Uri.EscapeDataString(name)}&calls={rowsMax}";
+        return new(details, parts, await AskLeaderAsync(context, parts.View, path).ConfigureAwait(false), withState);
     }
 
     public void WriteFields(Utf8JsonWriter json)

@@ -12,7 +12,7 @@ namespace DEngine.Server.Http;
 /// <param name="Callers">The heaviest callers, in descending order of <see cref="TopRates.Share"/>.</param>
 /// <param name="Prefixes">The heaviest prefixes, in descending order of share. A prefix's figures include those of longer prefixes.</param>
 /// <param name="Data">The size of the stored data, or null if no node that responded stores keys.</param>
-/// <param name="Held">The resources that owners hold, or null if all nodes that responded run a release before 0.5.</param>
+/// <param name="Held">The resources that owners hold, or null if no node has reported any.</param>
 internal sealed record TopResponse(
     double Seconds, bool IsEstimate, TopNode[] Nodes, TopRates Total, TopCaller[] Callers, TopPrefix[] Prefixes, TopData? Data, TopHeld? Held = null)
 {
@@ -63,9 +63,7 @@ internal sealed record TopResponse(
 /// <param name="Errors">The number of failed requests.</param>
 /// <param name="Mostly">The method that accounts for the largest part of the <paramref name="Measure"/>.</param>
 /// <param name="Seconds">The total time that the requests took.</param>
-/// <param name="Measure">
-/// The measure in which this load has its largest share: "bytes", "time" or "requests". It is null in a response from a release before 0.5.
-/// </param>
+/// <param name="Measure">The measure in which this load has its largest share: "bytes", "time" or "requests".</param>
 /// <param name="Share">This load's share of the cluster's total for that measure, from 0 to 1.</param>
 /// <param name="ErrorKinds">The errors by outcome, the most frequent first, or null if there are none.</param>
 internal sealed record TopRates(

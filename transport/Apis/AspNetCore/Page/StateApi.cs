@@ -66,7 +66,7 @@ internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
 
     /// <summary>
     /// Writes the problems that need an operator's attention, without names. Only the leader runs handlers and writes the archive, so a follower passes on the
-    /// leader's report. A leader that runs release 0.5 sends none, and the follower then reports what it knows itself.
+    /// leader's report. Without that report, it writes what it knows itself.
     /// </summary>
     private static void WriteTroubles(Utf8JsonWriter json, NodeParts parts, JsonElement? ofLeader)
     {

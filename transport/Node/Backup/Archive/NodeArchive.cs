@@ -7,7 +7,6 @@ using DEngine.Core.Identity;
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
 using DEngine.Core.StateMachine;
-using DEngine.Protocol.Identity;
 using DEngine.Runtime.EventLoop;
 using DEngine.Storage.Archive;
 using Microsoft.Extensions.Logging;

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using DEngine.Connection;
 using DEngine.Core.EventLoop;
 using DEngine.Protocol.Primitives;
-using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Frames;
 using DEngine.Protocol.Wire.Greeting;
 using DEngine.Runtime.EventLoop;

@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using DEngine.Connection;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
-using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Greeting;
 using DEngine.Runtime.Polling;
 using DEngine.Threads;

@@ -2,7 +2,6 @@ using DEngine.Core.EventLoop;
 using DEngine.Core.Members;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
-using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Greeting;
 using DEngine.Threads;
 

@@ -1,6 +1,5 @@
 using DEngine.Network.Requests;
 using DEngine.Protocol.Client;
-using DEngine.Threads;
 
 namespace DEngine.Network.Service;
 

@@ -23,9 +23,7 @@ internal sealed record TransferResponseBody(LeaderResponseBody? Leader);
 internal sealed record AcceptLossResponseBody(string Message);
 
 /// <param name="FeatureLevel">The cluster's feature level.</param>
-/// <param name="HeldBackBy">
-/// The members that hold back the upgrade, or null if the leader runs release 0.5.0 or earlier, which names those members only in its log.
-/// </param>
+/// <param name="HeldBackBy">The members that hold back the upgrade.</param>
 internal sealed record UpgradeResponseBody(string FeatureLevel, IReadOnlyList<uint>? HeldBackBy = null);
 
 internal sealed record ErrorResponseBody(string Error, string Message, LeaderResponseBody? Leader, long? CompactRevision = null);

@@ -55,13 +55,9 @@ internal static class TopText
                 text.Add(["", $"{"largest share",-13}{"req/s",8}{"bytes/s",11}{"ms/s",7}{"err/s",7}  {"mostly".PadRight(width)}  {title}"], rows);
         }
 
-        string Row(TopRates load, string name)
-        {
-            double share = load.Measure is not null ? load.Share : top.Total.Requests > 0 ? load.Requests / top.Total.Requests : 0;
-            return $"{100 * share,3:0}% "
-                + $"{load.Measure ?? "requests",-8}{Rate(load.Requests),8}{Size(load.Bytes),11}{Count(1000 * load.Seconds),7}{Count(load.Errors),7}"
-                + $"  {MethodOf(load).PadRight(width)}  {name}";
-        }
+        string Row(TopRates load, string name) => $"{100 * load.Share,3:0}% "
+            + $"{load.Measure,-8}{Rate(load.Requests),8}{Size(load.Bytes),11}{Count(1000 * load.Seconds),7}{Count(load.Errors),7}"
+            + $"  {MethodOf(load).PadRight(width)}  {name}";
     }
 
     private static IEnumerable<string> Headlines(TopResponse top)

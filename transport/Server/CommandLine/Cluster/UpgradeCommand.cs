@@ -30,8 +30,7 @@ internal sealed class UpgradeCommand(Terminal terminal) : ClusterCommand(termina
             return $"node {string.Join(", ", older)} runs an older version, which prevents a higher feature level: "
                 + "update that node, and run 'dengine upgrade' again";
         if (Version.Parse(response.FeatureLevel) >= Version.Parse($"{FeatureLevel.Newest}")) return null;
-        return $"a node runs an older version than DEngine {FeatureLevel.Newest}, which prevents a higher feature level: "
-            + "update that node, and run 'dengine upgrade' again. "
-            + "The leader's log identifies the node; if it identifies none, every node runs the older version";
+        return $"every node runs an older version than DEngine {FeatureLevel.Newest}, which prevents a higher feature level: "
+            + "update the nodes, and run 'dengine upgrade' again";
     }
 }

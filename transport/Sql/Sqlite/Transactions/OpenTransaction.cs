@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.ExceptionServices;
 using DEngine.Core.StateMachine.Locks;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.StateMachines;
 using Microsoft.Data.Sqlite;

@@ -35,7 +35,6 @@ function marginOf(members) {
   return `${working === voters.length ? 'All' : `Only ${working} of`} ${voters.length} voters are working, and ${outlook}.`;
 }
 
-// Behind a load balancer the state may come from a node of release 0.5, which sends no troubles.
 const isArchiveLate = state => state.backup_late || state.troubles?.backup_late;
 
 function* serviceWarningsOf({ troubles = {}, failed_migrations: migrations }) {
@@ -48,8 +47,6 @@ function* serviceWarningsOf({ troubles = {}, failed_migrations: migrations }) {
 function* warningsOf(state) {
   for (const member of state.members.filter(member => member.problem)) yield `Node ${member.id} ${problemOf(member)[0]}`;
   if (!state.seen_by_leader) yield 'Member status from the leader is unavailable';
-  // A node of release 0.6 or earlier sends no critical alerts.
-  if (!state.critical_alerts && state.halted_state_machines) yield `This node has halted ${count(state.halted_state_machines, 'state machine')}`;
   yield* serviceWarningsOf(state);
   if (state.troubles?.is_held) yield 'Timers, event handlers and external calls are paused on the leader (handlers.hold)';
   if (isArchiveLate(state)) {

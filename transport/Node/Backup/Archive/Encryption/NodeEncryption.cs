@@ -1,8 +1,6 @@
 using DEngine.Configuration;
 using DEngine.Configuration.Loading;
 using DEngine.Configuration.Schema;
-using DEngine.Core.Members;
-using DEngine.Protocol.Identity;
 using DEngine.Storage.Archive;
 using Microsoft.Extensions.Logging;
 
