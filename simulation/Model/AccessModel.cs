@@ -69,7 +69,7 @@ internal sealed class AccessModel
             || store.KeysOf(lease.Id, after).All(key => Covers(user, KeyRange.Key(key), KeyAccess.Read)),
         StoreQuery.Leases => Covers(user, KeyRange.All, KeyAccess.Read),
         StoreQuery.Users { Question: AccessQueryKind.GetUser } one => one.Name == user,
-        StoreQuery.Users { Question: AccessQueryKind.GetRole or AccessQueryKind.GetRole } one => Has(user, one.Name),
+        StoreQuery.Users { Question: AccessQueryKind.GetRole } one => Has(user, one.Name),
         StoreQuery.Users users => users.Question == AccessQueryKind.AuthStatus,
         _ => true,
     };
@@ -77,8 +77,7 @@ internal sealed class AccessModel
     /// <summary>Returns the users and roles that a query shows to a user, in the form of <see cref="TextOf"/>. Only root sees those of others.</summary>
     public string ViewOf(string user, StoreQuery.Users query)
     {
-        bool seesAll = !IsEnabled || Has(user, Root), isList = query.Question is AccessQueryKind.ListUsers or AccessQueryKind.ListRoles
-            or AccessQueryKind.ListRoles;
+        bool seesAll = !IsEnabled || Has(user, Root), isList = query.Question is AccessQueryKind.ListUsers or AccessQueryKind.ListRoles;
         bool IsShown(string name, bool isOwn, bool isAsked) => seesAll ? isList || (isAsked && name == query.Name) : isOwn;
         return TextOf(
             from name in CredentialIds.Keys
@@ -86,8 +85,7 @@ internal sealed class AccessModel
             select new StoreUser(name, [.. _granted.Where(grant => grant.User == name).Select(grant => grant.Role)], _withPassword.Contains(name)),
             from role in _roles
             where IsShown(role, Has(user, role), query.Question is AccessQueryKind.GetRole or AccessQueryKind.GetRole)
-            select (role, _permissions.Keys.Count(key => key.Role == role),
-                query.Question < AccessQueryKind.ListRoles ? 0 : _services.Keys.Count(key => key.Role == role)));
+            select (role, _permissions.Keys.Count(key => key.Role == role), _services.Keys.Count(key => key.Role == role)));
     }
 
     /// <summary>Formats users, and roles with their numbers of permissions on keys and on services.</summary>
