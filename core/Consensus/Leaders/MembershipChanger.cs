@@ -70,7 +70,7 @@ internal sealed class MembershipChanger(
     public void RaiseOldLevel()
     {
         if (!log.HasOldLevel || !log.HasCommittedInTerm || IsBusy || time.AwaitsVoterDate) return;
-        state.Report(new OldLevelRaised(Membership.Level));
+        state.Report(new OldLevelRaised(Membership.Level, state.Log.LastIndex));
         Append(Membership.WithDirectories(DirectoryOf, Membership.History).With(FeatureLevel.OldestServed));
         log.OnOldLevelRaised();
     }

@@ -112,7 +112,7 @@ internal sealed class NativeConnection : IAsyncDisposable
             string reason = serverHello.Status switch
             {
                 HandshakeStatus.Full => "it has reached its limit on connections",
-                HandshakeStatus.UnsupportedVersion => serverHello.Release.DescribeMismatch(),
+                HandshakeStatus.UnsupportedVersion => serverHello.Release.DescribeMismatch("the node"),
                 var status => $"{status}",
             };
             throw new IOException($"node {serverHello.Node.Value} of cluster \"{serverHello.ClusterId}\" rejected the client: {reason}");

@@ -309,7 +309,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
             HandshakeStatus.OtherHistory =>
                 $"its log belongs to a different cluster history ({answer.Directory.History}), because one of the two nodes was restored from a backup or "
                 + "formed a new cluster; stop the node that has the wrong data, empty its data directory, and run `dengine replace` for it",
-            HandshakeStatus.UnsupportedVersion => answer.Release.DescribeMismatch(),
+            HandshakeStatus.UnsupportedVersion => answer.Release.DescribePeerMismatch(peer),
             HandshakeStatus.Stopping => "it is stopping",
             HandshakeStatus.BadHello or HandshakeStatus.Ok => "it could not read this node's handshake",
             _ => answer.Status.ToString(),

@@ -25,11 +25,11 @@ internal sealed partial class LevelLog(NodeId self, ILoggerFactory loggers)
         if (_outdated.IsDue(program.Node, _clock.Now, out _)) Outdated(_engine, self.Value, program.Node.Value, program.Known, program.Needed);
     }
 
-    public void OnRaised(OldLevelRaised raised) => Raised(_engine, self.Value, raised.From, FeatureLevel.OldestServed);
+    public void OnRaised(OldLevelRaised raised) => Raised(_engine, self.Value, raised.From, FeatureLevel.OldestServed, raised.LastOldIndex);
 
     [LoggerMessage(202, LogLevel.Warning, "[Node {Node}] Raising the cluster's feature level (its data format version) from {From} to {Level}. "
-        + "Releases before {Level} can no longer use its data directories")]
-    private static partial void Raised(ILogger logger, uint node, FeatureLevel from, FeatureLevel level);
+        + "Releases before {Level} can no longer use its data directories, and can restore at most revision {Revision}")]
+    private static partial void Raised(ILogger logger, uint node, FeatureLevel from, FeatureLevel level, long revision);
 
     [LoggerMessage(200, LogLevel.Error, "[Node {Node}] Node {Peer} runs an outdated release, so it receives no entries and does not count toward a quorum: "
         + "it supports feature levels up to {Known}, and the cluster is at {Needed}. A feature level is a data format version. "

@@ -455,7 +455,8 @@ internal sealed partial class TcpPort : IAsyncDisposable
             $"{Sender(hello)} has a log from a different cluster history ({hello?.Directory.History}) than this node ({_identity.Directory.History}): "
             + "one of the two was restored from a backup, or formed a new cluster; stop the node with the wrong data, empty its data directory, "
             + "and run `dengine replace` for it",
-        HandshakeStatus.UnsupportedVersion => $"{Sender(hello)} is rejected: {hello?.Release.DescribeMismatch()}",
+        HandshakeStatus.UnsupportedVersion =>
+            hello!.IsFromNode ? hello.Release.DescribePeerMismatch(hello.Sender) : hello.Release.DescribeMismatch("a client"),
         HandshakeStatus.BadHello or HandshakeStatus.Ok or HandshakeStatus.Stopping => "its handshake was corrupted, or came from release 0.1.0-preview",
         _ => $"its handshake was rejected with status {status}",
     };

@@ -1,4 +1,5 @@
 using System.Globalization;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Protocol.Wire.Greeting;
 
@@ -19,10 +20,15 @@ internal readonly record struct ReleaseNumber(byte Major, byte Minor)
     public bool IsBefore(ReleaseNumber other) => (Major, Minor).CompareTo((other.Major, other.Minor)) < 0;
 
     /// <summary>Explains why the other side of a connection, which runs this release, cannot talk to <see cref="Current"/>, and what to install.</summary>
-    public string DescribeMismatch() => Current.IsBefore(this)
-        ? $"it runs DEngine {this}, which does not work with {Current}; install {this} here, or the release before it"
-        : $"it runs {(this == None ? $"a release before DEngine {Previous}" : $"DEngine {this}")}, which does not work with {Current}; "
+    /// <param name="other">The other side, such as <c>node 2</c>.</param>
+    public string DescribeMismatch(string other) => Current.IsBefore(this)
+        ? $"{other} runs DEngine {this}, which does not work with {Current}; install {this} here, or the release before it"
+        : $"{other} runs {(this == None ? $"a release before DEngine {Previous}" : $"DEngine {this}")}, which does not work with {Current}; "
             + $"install {Previous} or {Current} there";
+
+    /// <summary>Explains a mismatch with a peer. It adds a warning, because upgrading that peer may complete the majority that ends a rollback.</summary>
+    public string DescribePeerMismatch(NodeId peer) => DescribeMismatch($"node {peer.Value}")
+        + (Current.IsBefore(this) ? "" : $". Save a backup first, because the old release cannot use the data once a majority runs {Current}");
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Major}.{Minor}");
 }

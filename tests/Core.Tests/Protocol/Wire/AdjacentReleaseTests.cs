@@ -50,8 +50,8 @@ public sealed class AdjacentReleaseTests
     [Fact]
     public void A_mismatch_names_the_release_to_install()
     {
-        Assert.EndsWith("install 0.8 or 0.9 there", ReleaseNumber.None.DescribeMismatch(), StringComparison.Ordinal);
-        Assert.EndsWith("install 0.11 here, or the release before it", new ReleaseNumber(0, 11).DescribeMismatch(), StringComparison.Ordinal);
+        Assert.EndsWith("install 0.8 or 0.9 there", ReleaseNumber.None.DescribeMismatch("the node"), StringComparison.Ordinal);
+        Assert.EndsWith("install 0.11 here, or the release before it", new ReleaseNumber(0, 11).DescribeMismatch("the node"), StringComparison.Ordinal);
     }
 
     private static HandshakeStatus StatusOf(bool isAccepted) => isAccepted ? HandshakeStatus.Ok : HandshakeStatus.UnsupportedVersion;

@@ -62,7 +62,7 @@ internal sealed class SqlChannel : IDisposable
         throw new IOException(connection.ServerHello.Status switch
         {
             HandshakeStatus.BadHello => "it runs a release of DEngine before 0.9.0, which has no remote SQL",
-            HandshakeStatus.UnsupportedVersion => connection.ServerHello.Release.DescribeMismatch(),
+            HandshakeStatus.UnsupportedVersion => connection.ServerHello.Release.DescribeMismatch("the node"),
             HandshakeStatus.Full => "it has reached its limit on connections",
             HandshakeStatus.Stopping => "it is stopping",
             HandshakeStatus.WrongCluster => $"it belongs to the cluster \"{connection.ServerHello.ClusterId}\"",
