@@ -84,7 +84,7 @@ internal sealed class AccessModel
             where IsShown(name, name == user, query.Question == AccessQueryKind.GetUser)
             select new StoreUser(name, [.. _granted.Where(grant => grant.User == name).Select(grant => grant.Role)], _withPassword.Contains(name)),
             from role in _roles
-            where IsShown(role, Has(user, role), query.Question is AccessQueryKind.GetRole or AccessQueryKind.GetRole)
+            where IsShown(role, Has(user, role), query.Question == AccessQueryKind.GetRole)
             select (role, _permissions.Keys.Count(key => key.Role == role), _services.Keys.Count(key => key.Role == role)));
     }
 

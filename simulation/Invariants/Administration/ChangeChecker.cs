@@ -25,6 +25,7 @@ internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
     {
         if (!raft.IsLeader) return MembershipStatus.NotLeader;
         if (!raft.Log.TryTermAt(raft.CommitIndex, out long term) || term != raft.Term) return MembershipStatus.NotReady;
+        if (!raft.Membership.IsInitial && raft.Membership.Level < FeatureLevel.OldestServed) return MembershipStatus.NotReady;
         return raft.MembershipIndex > raft.CommitIndex || raft.Membership.IsJoint || !raft.TransferTarget.IsNone ? MembershipStatus.Busy : null;
     }
 
