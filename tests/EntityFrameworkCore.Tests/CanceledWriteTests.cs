@@ -59,11 +59,19 @@ public sealed class CanceledWriteTests
         return app;
     }
 
-    /// <summary>Cancels the entry that keeps running. A short one can be seen first, and is then reported as finished.</summary>
+    /// <summary>Cancels the entry that keeps running. A short one can be seen first, and is then reported as finished, or as not running.</summary>
     private static Task CancelAsync(Instances app) => Waiting.UntilAsync(async () =>
     {
         EmbeddedEngine engine = app.Open<EmbeddedEngine>();
-        return (await engine.GetStateMachinesAsync())[0].RunningIndex is { } index && await engine.CancelCommandAsync("app", index);
+        if ((await engine.GetStateMachinesAsync())[0].RunningIndex is not { } index) return false;
+        try
+        {
+            return await engine.CancelCommandAsync("app", index);
+        }
+        catch (InvalidRequestException rejected) when (rejected.Message == $"Entry {index} is not running.")
+        {
+            return false;
+        }
     });
 
     internal sealed class CounterContext(DbContextOptions<CounterContext> options) : DbContext(options);
