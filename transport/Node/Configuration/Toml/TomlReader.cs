@@ -26,6 +26,10 @@ internal static partial class TomlReader
         {
             return Read(TextInput.Decode(bytes));
         }
+        catch (DecoderFallbackException) when (bytes is [0xFE or 0xFF, ..])
+        {
+            return Unreadable(new TomlError(new(1, 1), "bytes that do not match the byte order mark", "UTF-8 text; the file may be truncated"));
+        }
         catch (DecoderFallbackException)
         {
             // The exception's index is relative to the reader's buffer.
