@@ -104,8 +104,13 @@ public sealed class TemporaryFileTests : IDisposable
         DEngineConnection connection = cluster.Open();
         string directory = await cluster.DirectoryAsync();
         await using DbTransaction transaction = await connection.BeginTransactionAsync();
-        await connection.ExecuteAsync("UPDATE t SET a = 1");
-        Assert.Contains(Directory.GetFiles("/proc/self/fd"), file => TargetOf(file)?.StartsWith($"{directory}/temporary-", StringComparison.Ordinal) == true);
+
+        // The replica discards the trial, and with it the file, whenever it needs the database, for example for a receipt.
+        await Waiting.UntilAsync(async () =>
+        {
+            await connection.ExecuteAsync("UPDATE t SET a = randomblob(2000)");
+            return Directory.GetFiles("/proc/self/fd").Any(file => TargetOf(file)?.StartsWith($"{directory}/temporary-", StringComparison.Ordinal) == true);
+        });
     }
 
     /// <summary>Other tests close their files at any time.</summary>
