@@ -72,7 +72,7 @@ class Counter(IReplicated<Tally> tally, EmbeddedEngine engine, DEngineClient sto
         ServiceEvent first = await pantry.ReadEventsAsync(default, stoppingToken).FirstAsync(stoppingToken);
         if (!first.Is(out Stored? stored) || counts.ByName[stored.Name] != sum)
             throw new InvalidOperationException("The service returned an unexpected event or count.");
-        await engine.WriteSnapshotAsync(Stream.Null, stoppingToken);
+        await engine.WriteSnapshotAsync(Stream.Null, cancellationToken: stoppingToken);
         Console.WriteLine($"ada: {(await store.GetJsonAsync("sum", AppJson.Default.Int32, Consistency.Linearizable, stoppingToken))?.Value}");
         lifetime.StopApplication();
     }
