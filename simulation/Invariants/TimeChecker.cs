@@ -140,9 +140,10 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
             return;
         }
 
-        // The first date of an older release's log cannot wait for a voter that stays silent.
+        // The first date of an older release's log cannot wait for a voter that stays silent. Neither can that of a cluster that was formed
+        // before the run, whose simulated log lacks the date that all voters would have agreed on.
         bool IsSilent(NodeId voter) => leader.Node.Raft.ProgressOf(voter) is { HeardAt: null };
-        if (before is null && entry.Index > 1 && voters.ToArray().Any(IsSilent)) return;
+        if (before is null && (entry.Index > 1 || !plan.IsForming) && voters.ToArray().Any(IsSilent)) return;
 
         // A clock reading may have been in flight since the run began. Wrong clocks are off by hours.
         double allowedMs = Math.Abs((before?.DateMsAt(entry.Stamp.Time) ?? trueMs) - trueMs)
