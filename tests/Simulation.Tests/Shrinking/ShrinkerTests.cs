@@ -166,7 +166,8 @@ public sealed class ShrinkerTests
             };
 
             // Such clocks also let two tenures overlap. That can be by a fraction of a millisecond, which depends on nearly every decision before it.
-            if (Simulator.Run(plan) is { Verdict: RunVerdict.Violation, Tag: not "TEN" }) return plan;
+            // A failure after the faults have ended has no steps to shrink either.
+            if (Simulator.Run(plan) is { Verdict: RunVerdict.Violation, Tag: not "TEN" } run && run.SimulatedTime < plan.SafetyPhase) return plan;
         }
 
         throw new InvalidOperationException("leases do not depend on clocks any more?");
