@@ -314,7 +314,7 @@ public sealed class LogRepairTests(ITestOutputHelper output)
             }
 
             Assert.Equal(RecoveryReason.Damaged, recovery.Recovery);
-            if (recovery.EntriesAfterGap is null && _isCopyTorn) return "to be mended by a leader";
+            if (recovery.EntriesAfterGap is null && _isCopyTorn) return "to be repaired by a leader";
             Assert.NotNull(recovery.EntriesAfterGap);
             Assert.Equal(Entries, recovery.EntriesAfterGap[^1].Index);
             return "to be filled";

@@ -23,13 +23,13 @@ public sealed class LogPartsTests
 
     [Fact]
     public void The_truncation_goes_with_the_first_entries_and_the_end_of_the_recovery_with_the_last() => Assert.Equal(
-        ["200: drop 2, term 3, cut 20, anew behind 19, 20..21", "200: 22..23", "100: 24..24, recovered, committed 21"],
+        ["200: drop 2, term 3, cut 20, restart after 19, 20..21", "200: 22..23", "100: 24..24, recovered, committed 21"],
         Split(Everything().With(20, count: 5)));
 
     [Fact]
     public void Repaired_entries_come_first_and_the_last_of_them_ends_the_recovery() => Assert.Equal(
         [
-            "200: drop 2, term 3, fill 5..6, through 25", "100: fill 7..7, recovered, through 25, closes the gap", "200: cut 20, anew behind 19, 20..21",
+            "200: drop 2, term 3, fill 5..6, through 25", "100: fill 7..7, recovered, through 25, closes the gap", "200: cut 20, restart after 19, 20..21",
             "100: 22..22, committed 21",
         ],
         Split(Everything().WithFills(5, count: 3).With(20, count: 3)));
@@ -38,7 +38,7 @@ public sealed class LogPartsTests
     public void Without_new_entries_the_last_repaired_entries_carry_the_truncation_and_the_commit_index() => Assert.Equal(
         [
             "200: drop 2, term 3, fill 5..6, through 25", "200: fill 7..8, through 25",
-            "100: fill 9..9, cut 20, anew behind 19, recovered, through 25, committed 21",
+            "100: fill 9..9, cut 20, restart after 19, recovered, through 25, committed 21",
         ],
         Split(Everything().WithFills(5, count: 5)));
 

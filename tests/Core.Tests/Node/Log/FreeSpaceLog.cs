@@ -79,7 +79,7 @@ internal sealed class FreeSpaceLog : ILogStorage
         if (batch.HardState is { } hardState) yield return $"term {hardState.Term}";
         if (batch.Fills.Count > 0) yield return $"fill {batch.Fills[0].Index}..{batch.Fills[^1].Index}";
         if (batch.TruncateFrom is { } from) yield return $"cut {from}";
-        if (batch.RestartsAfter > 0) yield return $"anew behind {batch.RestartsAfter}";
+        if (batch.RestartsAfter > 0) yield return $"restart after {batch.RestartsAfter}";
         if (batch.EntryCount > 0) yield return $"{batch.Entries[0].Index}..{batch.Entries[^1].Index}";
         if (batch.Recovery is RecoveryReason.None) yield return "recovered";
     }

@@ -32,7 +32,7 @@ public sealed class LogWorkOvertakingTests : IDisposable
             new PersistBatch { HardState = new HardState(3, default), TruncateFrom = 6 },
             new PersistBatch { TruncateFrom = 1, RestartsAfter = 9 },
             new PersistBatch { HardState = new HardState(4, default) });
-        Assert.Equal("term 3, cut 1, anew behind 9 | cut 1, anew behind 9 | term 4 | sync", calls);
+        Assert.Equal("term 3, cut 1, restart after 9 | cut 1, restart after 9 | term 4 | sync", calls);
     }
 
     [Fact]
