@@ -30,7 +30,7 @@ internal sealed class LeaderLog(RaftState state, ILeaderHost host, Timekeeper ti
     public bool HasOldLevel => state.Membership.Level < FeatureLevel.OldestServed
         && !state.Membership.IsInitial && host.Stamp.Incarnation.Level >= FeatureLevel.OldestServed;
 
-    /// <summary>Whether reads may be confirmed, which also waits until the raise of an old feature level is committed.</summary>
+    /// <summary>Whether this leader may confirm reads. If it has found an old feature level, the entry that raises it must be committed first.</summary>
     public bool MayServeReads => HasCommittedInTerm && !HasOldLevel && state.CommitIndex >= _raisedIndex;
 
     /// <summary>Holds back the newest client writes for a moment, so that they are stored and sent in one batch.</summary>
@@ -57,7 +57,11 @@ internal sealed class LeaderLog(RaftState state, ILeaderHost host, Timekeeper ti
     }
 
     /// <summary>Records that the last entry has raised an old feature level.</summary>
-    public void OnOldLevelRaised() => _raisedIndex = state.Log.LastIndex;
+    public void OnOldLevelRaised()
+    {
+        Invariant.Holds(_raisedIndex == 0 && !HasOldLevel, "a leader raises an old feature level once, to one that is served (Z14)", _raisedIndex, term);
+        _raisedIndex = state.Log.LastIndex;
+    }
 
     /// <summary>
     /// Starts a periodic comparison of the recorded date with the voters' clocks. Returns false if none is due, or the last date is not committed yet.
