@@ -24,7 +24,10 @@ internal readonly record struct MemoryNotice(long Term, long Bytes, long DataByt
     /// <summary>Whether the sender's disk accepts no new data.</summary>
     public bool IsDiskFull { get; init; }
 
-    /// <summary>Whether the notice reports a full disk. Below level 0.5, release 0.8 reports one as an odd size that is outgrown.</summary>
+    /// <summary>
+    /// Whether the notice reports a full disk. Below feature level 0.5, release 0.8 does that by setting <see cref="IsOutgrown"/> and making
+    /// <see cref="Bytes"/> odd.
+    /// </summary>
     public bool ReportsFullDisk => IsDiskFull || (IsOutgrown && (Bytes & 1) == 1);
 
     public static MemoryNotice Read(ref BodyReader body)
