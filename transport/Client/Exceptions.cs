@@ -24,7 +24,11 @@ public sealed class NoLeaderException(string message, LeaderInfo? leader = null)
 /// or may still be. Read before you retry: a repeated put can undo another client's write, and a repeated compare-and-swap can fail
 /// because the first one succeeded.
 /// </summary>
-public sealed class UnknownOutcomeException(string message, Exception? inner = null) : DEngineException(ErrorCodes.UnknownOutcome, message, inner);
+public sealed class UnknownOutcomeException(string message, Exception? inner = null) : DEngineException(ErrorCodes.UnknownOutcome, message, inner)
+{
+    /// <summary>Whether the operation advanced during the request, so that a retry is worth more time. It is set only in the node's own process.</summary>
+    internal bool HasProgressed { get; init; }
+}
 
 /// <summary>
 /// The exception that is thrown when a node cannot serve requests because it is starting, is stopping or is not an active cluster member. The message says what

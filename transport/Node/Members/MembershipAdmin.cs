@@ -153,10 +153,9 @@ internal sealed class MembershipAdmin(
                 : new NotReadyException($"Node {node} has not responded. Start it on its new data directory, then retry.");
         }
 
-        string wait = step.Reason == ReplacementReason.NotCaughtUp && replacement.HasProgressed
-            ? ReplacementText.MakesProgress
-            : ReplacementText.WaitOf(step.Reason);
-        return new UnknownOutcomeException(
-            $"The replacement of node {node} is incomplete: {wait}. The cluster has {voters} voters until that node can vote. Retry to continue.");
+        bool hasProgressed = step.Reason == ReplacementReason.NotCaughtUp && replacement.HasProgressed;
+        string wait = hasProgressed ? "it has to catch up, and is making progress" : ReplacementText.WaitOf(step.Reason);
+        string message = $"The replacement of node {node} is incomplete: {wait}. The cluster has {voters} voters until that node can vote. Retry to continue.";
+        return new UnknownOutcomeException(message) { HasProgressed = hasProgressed };
     }
 }

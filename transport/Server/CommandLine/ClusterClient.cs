@@ -67,8 +67,8 @@ internal sealed partial class ClusterClient : IDisposable
     /// <summary>Whether to keep trying until the timeout, even if no node or no majority is running.</summary>
     public bool Waits { get; set; }
 
-    /// <summary>A rejection that contains this text reports progress, and restarts the timeout. If it is null, no rejection does.</summary>
-    public string? ProgressText { get; set; }
+    /// <summary>Whether a response that reports progress restarts the timeout.</summary>
+    public bool WaitsWhileProgressing { get; set; }
 
     /// <summary>The revision up to which a watch has received its events. Further requests resume after it.</summary>
     public long? LastEventId { get; set; }
@@ -147,7 +147,7 @@ internal sealed partial class ClusterClient : IDisposable
             {
                 end = AttemptEnd.Refused;
                 isLeaderKnown |= hint is not null;
-                if (ProgressText is not null && failure.Contains(ProgressText, StringComparison.Ordinal))
+                if (WaitsWhileProgressing && ReadError(received).HasProgressed is true)
                     start = Stopwatch.GetTimestamp();
 
                 // A node that knows no leader may be partitioned, or not a member at all, so prefer what the other nodes reported.

@@ -19,6 +19,9 @@ internal sealed record ApiError(int Status, string Code, string Message, LeaderI
     /// <inheritdoc cref="DEngineException.IsConfiguredQuota"/>
     public bool IsConfiguredQuota { get; init; }
 
+    /// <inheritdoc cref="UnknownOutcomeException.HasProgressed"/>
+    public bool HasProgressed { get; init; }
+
     /// <summary>Whether the same request is likely to succeed a moment later.</summary>
     public bool IsWorthRetrying => Status == StatusCodes.Status429TooManyRequests;
 
@@ -72,7 +75,8 @@ internal sealed record ApiError(int Status, string Code, string Message, LeaderI
         ErrorCodes.Compacted or ErrorCodes.HistoryChanged =>
             new ApiError(StatusCodes.Status410Gone, e.Code, e.Message) { CompactRevision = (e as RevisionCompactedException)?.CompactRevision },
         ErrorCodes.StorageFull => new ApiError(StatusCodes.Status507InsufficientStorage, e.Code, e.Message),
-        ErrorCodes.UnknownOutcome => new ApiError(StatusCodes.Status504GatewayTimeout, e.Code, e.Message),
+        ErrorCodes.UnknownOutcome =>
+            new ApiError(StatusCodes.Status504GatewayTimeout, e.Code, e.Message) { HasProgressed = e is UnknownOutcomeException { HasProgressed: true } },
 
         // An application may give an InvalidRequestException a code of its own.
         _ => new ApiError(e is InvalidRequestException ? StatusCodes.Status400BadRequest : StatusCodes.Status500InternalServerError, e.Code, e.Message),

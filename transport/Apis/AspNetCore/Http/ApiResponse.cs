@@ -61,6 +61,8 @@ internal static class ApiResponse
             json.WriteNumber("compact_revision"u8, revision);
         if (error.KeptAfter is { } position)
             json.WriteString("kept_after"u8, position.ToString());
+        if (error.HasProgressed)
+            json.WriteBoolean("has_progressed"u8, true);
     }
 
     public static Task WriteTextAsync(HttpContext context, string contentType, ReadOnlyMemory<byte> text) =>

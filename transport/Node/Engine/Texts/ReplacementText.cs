@@ -7,9 +7,6 @@ namespace DEngine.Engine.Texts;
 /// <summary>The messages about the replacement of a member.</summary>
 internal static class ReplacementText
 {
-    /// <summary>The CLI keeps waiting for as long as the leader responds with this text.</summary>
-    public const string MakesProgress = "it has to catch up, and is making progress";
-
     private const string NewMachine =
         "To replace a failed machine, start the new one with the failed node's ID and its own address, and run `dengine replace` for that ID.";
 

@@ -26,4 +26,4 @@ internal sealed record AcceptLossResponseBody(string Message);
 /// <param name="HeldBackBy">The members that hold back the upgrade.</param>
 internal sealed record UpgradeResponseBody(string FeatureLevel, IReadOnlyList<uint>? HeldBackBy = null);
 
-internal sealed record ErrorResponseBody(string Error, string Message, LeaderResponseBody? Leader, long? CompactRevision = null);
+internal sealed record ErrorResponseBody(string Error, string Message, LeaderResponseBody? Leader, long? CompactRevision = null, bool? HasProgressed = null);

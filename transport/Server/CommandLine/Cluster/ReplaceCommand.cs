@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Text.Json;
-using DEngine.Engine.Texts;
 using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.Cluster;
@@ -18,7 +17,7 @@ internal sealed class ReplaceCommand(Terminal terminal) : ClusterCommand(termina
 
     protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
-        cluster.ProgressText = IsTimeoutGiven(parsed) ? null : ReplacementText.MakesProgress;
+        cluster.WaitsWhileProgressing = !IsTimeoutGiven(parsed);
         return cluster.PostUntilDoneAsync("/replace",
             JsonSerializer.SerializeToUtf8Bytes(new TransferRequest(parsed.GetValue(_node)), ApiJson.Default.TransferRequest), cancellationToken);
     }
