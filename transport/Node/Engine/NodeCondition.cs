@@ -208,7 +208,7 @@ internal sealed class NodeCondition(
             + $"Start {(unreachable.Length == 1 ? "that node" : "those nodes")}, or correct initial_cluster."
         : null;
 
-    private static string Nodes(uint[] ids) => ids.Length > 1 ? $"nodes {string.Join(", ", ids[..^1])} and {ids[^1]}" : $"node {string.Join(", ", ids)}";
+    public static string Nodes(uint[] ids) => ids.Length > 1 ? $"nodes {string.Join(", ", ids[..^1])} and {ids[^1]}" : $"node {string.Join(", ", ids)}";
 
     private uint[] UnreachableVoters(Membership members) => [.. members.Voters.ToArray().Where(voter => !Reaches(voter)).Select(voter => voter.Value)];
 

@@ -114,9 +114,9 @@ internal sealed class MembershipAdmin(
     private static InvalidRequestException SilentMembers(EngineStatus status)
     {
         uint[] silent = [.. status.Members.Where(member => member.Problem is EngineMember.Unreachable or EngineMember.Replaced).Select(member => member.Id)];
-        string subject = silent.Length == 0 ? "A member" : $"Node {string.Join(", ", silent)}";
-        return new($"{subject} is unreachable or has a different data directory, so the release that it will run is unknown. "
-            + "Start it with the new release, or replace or remove it, then retry.");
+        string subject = silent.Length == 0 ? "a member" : NodeCondition.Nodes(silent);
+        return new($"The release of {subject} is unknown. Every member must be reachable, and on its own data directory. "
+            + "Start each missing member with the new release, or replace or remove it, then retry.");
     }
 
     private Task<(MembershipStatus Status, UpgradeOutcome Outcome)> RaiseFeatureLevelAsync(Administrator? by, CancellationToken cancellationToken) =>

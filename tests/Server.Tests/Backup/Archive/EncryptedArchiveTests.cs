@@ -82,7 +82,8 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
 
         long newFull = ArchivedFiles.Where(static file => file.EndsWith(".snap", StringComparison.Ordinal))
             .Max(static file => long.Parse(Path.GetFileName(file).Split('-')[0], CultureInfo.InvariantCulture));
-        Assert.Matches($@" to +{newFull - 1}  CANNOT BE RESTORED\. The key {lost} ", (await RunAsync("backup", "list", "--archive-key", keys)).Out);
+        Assert.Matches(
+            $@" to +{newFull - 1}  CANNOT BE RESTORED WITH THIS KEY FILE\. The key {lost} ", (await RunAsync("backup", "list", "--archive-key", keys)).Out);
         Assert.DoesNotContain("CANNOT", (await RunAsync("backup", "list")).Out, StringComparison.Ordinal);
         Session verified = await RunAsync("backup", "verify", "--archive-key", keys);
         Assert.Equal(1, verified.ExitCode);

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using DEngine.Engine;
 using DEngine.Protocol.Identity;
 
 namespace DEngine.Server.CommandLine.Cluster;
@@ -27,8 +28,8 @@ internal sealed class UpgradeCommand(Terminal terminal) : ClusterCommand(termina
     private static string? WhyHeldBack(UpgradeResponseBody response)
     {
         if (response.HeldBackBy is [_, ..] older)
-            return $"node {string.Join(", ", older)} runs an older version, which prevents a higher feature level: "
-                + "update that node, and run 'dengine upgrade' again";
+            return $"{NodeCondition.Nodes([.. older])} {(older.Count == 1 ? "runs" : "run")} an older version, which prevents a higher feature level: "
+                + "update every node, and run 'dengine upgrade' again";
         if (Version.Parse(response.FeatureLevel) >= Version.Parse($"{FeatureLevel.Newest}")) return null;
         return $"every node runs an older version than DEngine {FeatureLevel.Newest}, which prevents a higher feature level: "
             + "update the nodes, and run 'dengine upgrade' again";

@@ -61,7 +61,7 @@ internal sealed class ListBackupsCommand(Terminal terminal) : BackupCommand(term
         ArchiveFindingKind.Gap => "gap: never archived, because the archive did not keep up",
         ArchiveFindingKind.NoFullBackup =>
             hole.IsFailure ? "NO FULL BACKUP YET: cannot be restored" : "no full backup precedes these revisions: cannot be restored",
-        ArchiveFindingKind.MissingKey => $"CANNOT BE RESTORED. {hole.Message}",
+        ArchiveFindingKind.MissingKey => $"CANNOT BE RESTORED WITH THIS KEY FILE. {hole.Message}",
         _ => $"MISSING: the file {hole.FirstRevision:D12}-*.log was not found",
     };
 
