@@ -96,6 +96,16 @@ public sealed class ParameterTests : IDisposable
             string expected = plain.Select("SELECT typeof(?1) || hex(?1)", static row => row.GetString(0), value ?? DBNull.Value)[0];
             Run(db => db.Execute("UPDATE t SET v = ? WHERE id = 1", [value]) + db.Execute("UPDATE t SET v = @value WHERE id = 2", new { value }));
             Assert.Equal($"{expected};{expected}", _replica.Run("SELECT typeof(v) || hex(v) FROM t WHERE id < 3"));
+
+            // EF Core and ADO.NET convert a parameter at the sender, where its type and size count too.
+            foreach ((SqliteType type, int? size) in Enum.GetValues<SqliteType>().SelectMany(type => new[] { (type, (int?)null), (type, 1) }))
+            {
+                var parameter = new SqliteParameter("@v", type) { Value = value ?? DBNull.Value };
+                if (size is not null) parameter.Size = size.Value;
+                using var select = new SqliteCommand("SELECT typeof(@v) || hex(@v)", plain) { Parameters = { parameter } };
+                object stored = ValueConversion.ToStored(parameter) ?? DBNull.Value;
+                Assert.Equal(select.ExecuteScalar(), plain.Select("SELECT typeof(?1) || hex(?1)", static row => row.GetString(0), stored)[0]);
+            }
         });
     }
 

@@ -77,8 +77,8 @@ internal sealed class PreparedStatement : IDisposable
     {
         for (int i = 0; i < values.Length; i++)
         {
-            if (ValueBinder.TryBind(_statement, i + 1, values[i]) is not { } result) return false;
-            _connection.Check(result);
+            if (StoredValue.TryConvert(values[i]) is not { } value) return false;
+            _connection.Check(value.Bind(_statement, i + 1));
         }
 
         return true;

@@ -21,18 +21,8 @@ internal sealed class ValueConversion : IDisposable
     public static ValueConversion Rent() => Pool.TryDequeue(out ValueConversion? idle) ? idle : new ValueConversion();
 
     /// <summary>Returns the value that SQLite would receive for a parameter: null, a long, a double, a string or a byte array.</summary>
-    public static object? ToStored(SqliteParameter parameter) => parameter.Value switch
-    {
-        DBNull => null,
-        long => parameter.Value,
-        int number => (long)number,
-        bool flag => flag ? 1L : 0L,
-        string text when parameter.Size >= text.Length => text,
-        byte[] bytes when parameter.Size >= bytes.Length && bytes.GetType() == typeof(byte[]) => bytes,
-        double real when !double.IsNaN(real) => parameter.Value,
-        var other when parameter is { SqliteType: SqliteType.Text, Size: 0 } && ValueBinder.TryFormat(other) is { } text => text,
-        _ => Convert(parameter),
-    };
+    public static object? ToStored(SqliteParameter parameter) =>
+        HasDefaultForm(parameter) && StoredValue.TryConvert(parameter.Value) is { } stored ? stored.ToObject() : Convert(parameter);
 
     /// <summary>Returns a reader whose only row has the stored values, or the number 1 if there are none. Dispose of it before the next call.</summary>
     public DbDataReader Read(object?[] values)
@@ -43,6 +33,16 @@ internal sealed class ValueConversion : IDisposable
     }
 
     public void Dispose() => Pool.Enqueue(this);
+
+    /// <summary>Returns false if the value is not set, or if the parameter's size or type could change how it is stored.</summary>
+    private static bool HasDefaultForm(SqliteParameter parameter) => parameter.Value switch
+    {
+        null => false,
+        DBNull or long or int or bool or double or Enum => true,
+        string text => parameter.Size >= text.Length,
+        byte[] bytes => parameter.Size >= bytes.Length,
+        _ => parameter is { SqliteType: SqliteType.Text, Size: 0 },
+    };
 
     private static object? Convert(SqliteParameter source)
     {
