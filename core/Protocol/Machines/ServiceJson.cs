@@ -25,31 +25,36 @@ internal static class ServiceJson
     /// </summary>
     /// <param name="given">The application's options, or null to use reflection.</param>
     /// <param name="isPlain">True to write all members without any checks, or false to write messages in the form for the log.</param>
-    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = CheckedAtStart)]
-    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = CheckedAtStart)]
     public static JsonSerializerOptions CreateCallerOptions(JsonSerializerOptions? given, bool isPlain = false)
     {
         JsonSerializerOptions options = given is null ? ByReflection() : new(given);
         options.PropertyNameCaseInsensitive = true;
         options.MaxDepth = Math.Max(options.MaxDepth, DepthMax);
         options.NumberHandling |= JsonNumberHandling.AllowNamedFloatingPointLiterals;
-        options.TypeInfoResolver ??= JsonSerializer.IsReflectionEnabledByDefault ? new DefaultJsonTypeInfoResolver()
-            : throw new NotSupportedException(
-                "A service's messages cannot be written as JSON, because reflection is off. Pass the options of a JsonSerializerContext.");
+        options.TypeInfoResolver = ResolverOf(options);
         if (!isPlain) options.TypeInfoResolver = options.TypeInfoResolver.WithAddedModifier(static type => LeaveOutDefaults(type, isIdentical: null))
             .WithAddedModifier(RejectDerived);
         options.MakeReadOnly();
         return options;
     }
 
+    /// <summary>Returns the resolver of the application's options, or one that uses reflection if they have none.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = CheckedAtStart)]
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = CheckedAtStart)]
+    public static IJsonTypeInfoResolver ResolverOf(JsonSerializerOptions options) =>
+        options.TypeInfoResolver ?? (JsonSerializer.IsReflectionEnabledByDefault ? new DefaultJsonTypeInfoResolver()
+            : throw new NotSupportedException("Messages cannot be written as JSON, because reflection is off. Pass the options of a JsonSerializerContext."));
+
     /// <summary>Omits optional parameters that have their default value, so that a version which adds one can run alongside the previous version.</summary>
     /// <param name="type">The contract to modify.</param>
     /// <param name="isIdentical">Distinguishes values that are equal but not identical, such as 0 and 0.00. If null, equal values count as identical.</param>
+    /// <param name="keepsIgnoreCondition">Whether <see cref="JsonSerializerOptions.DefaultIgnoreCondition"/> still applies to the other members.</param>
     [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "The type is a struct, and no constructor is called.")]
-    public static void LeaveOutDefaults(JsonTypeInfo type, Func<object?, object?, bool>? isIdentical)
+    public static void LeaveOutDefaults(JsonTypeInfo type, Func<object?, object?, bool>? isIdentical, bool keepsIgnoreCondition = false)
     {
         foreach (JsonPropertyInfo property in type.Properties)
         {
+            if (keepsIgnoreCondition && property is not { IsRequired: false, AssociatedParameter.HasDefaultValue: true }) continue;
             bool isStruct = property.PropertyType is { IsValueType: true, IsByRefLike: false } && Nullable.GetUnderlyingType(property.PropertyType) is null;
             object? zero = isStruct ? RuntimeHelpers.GetUninitializedObject(property.PropertyType) : null;
             if (property.ShouldSerialize is not { } own)

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using DEngine.Core.StateMachine.Json;
 using DEngine.Core.StateMachine.Locks;
+using DEngine.Core.StateMachine.Services;
 using DEngine.Protocol.Services;
 
 namespace DEngine.Sqlite;
@@ -14,32 +15,31 @@ namespace DEngine.Sqlite;
 internal sealed class CommandTable(JsonSerializerOptions? json)
 {
     private readonly JsonSerializerOptions _commandJson = MessageJson.ForCommands(json), _replyJson = MessageJson.ForReplies(json);
-    private readonly Dictionary<string, DatabaseCommandType> _byName = new(StringComparer.Ordinal);
-    private readonly Dictionary<Type, DatabaseCommandType> _byType = [];
+    private readonly NamedTypes<DatabaseCommandType> _types = new(StringComparer.Ordinal);
 
     /// <summary>Gets the JSON contracts of the application's commands.</summary>
     public IEnumerable<(string Name, JsonTypeInfo Contract)> Contracts =>
-        _byType.Where(static entry => entry.Value is JsonCommandType).Select(entry => (entry.Value.Name, _commandJson.GetTypeInfo(entry.Key)));
+        _types.Entries.Where(static added => added.Entry is JsonCommandType).Select(added => (added.Entry.Name, _commandJson.GetTypeInfo(added.Type)));
 
     public DatabaseCommandType Add<TCommand, TReply>(Func<DatabaseWriter, TCommand, DatabaseContext, TReply> handler)
     {
         string name = NamePrefix.OfMessage(typeof(TCommand));
         var type = new JsonCommandType(name, _commandJson.GetTypeInfo<TCommand>(), _replyJson.GetTypeInfo<TReply>(),
             (database, command, context) => handler(database, (TCommand)command, context));
-        if (!_byName.TryAdd(name, type)) throw new ArgumentException($"A command with the name \"{name}\" is already registered.", nameof(handler));
-        return _byType[typeof(TCommand)] = type;
+        _types.Add(name, typeof(TCommand), type);
+        return type;
     }
 
     /// <summary>Adds a type of command that a DEngine package defines. Its name starts with '$', which no name of the application can.</summary>
-    public void AddBuiltIn<TCommand>(DatabaseCommandType type) => _byName.Add(type.Name, _byType[typeof(TCommand)] = type);
+    public void AddBuiltIn<TCommand>(DatabaseCommandType type) => _types.AddVariant(type.Name, typeof(TCommand), type);
 
-    public DatabaseCommandType? Find(string name) => _byName.GetValueOrDefault(name);
+    public DatabaseCommandType? Find(string name) => _types.Find(name);
 
     /// <exception cref="InvalidRequestException">The command is not registered, or would lose a value in a JSON round trip.</exception>
     public byte[] Write(object command)
     {
         string name = command.GetType().Name;
-        DatabaseCommandType type = _byType.GetValueOrDefault(command.GetType())
+        DatabaseCommandType type = _types.Find(command.GetType())
             ?? throw new InvalidRequestException($"The database has no command {name}. Register it with AddCommand in the database's constructor.");
         using var culture = new InvariantCultureScope(isWanted: true);
         try
