@@ -18,7 +18,22 @@ namespace DEngine;
 /// Named parameters are written as <c>@name</c>, <c>$name</c> or <c>:name</c>, and take their values from a single argument: an object with public
 /// properties, or a dictionary. As in Dapper, <c>IN @ids</c> takes a list, and unused values are ignored. With trimming or Native AOT, pass a dictionary.
 /// </para>
-/// <para>Values can have the types that Microsoft.Data.Sqlite accepts, and are stored as it stores them.</para>
+/// <para>
+/// A call uses either named or positional parameters, and a parameter without a value fails the command. Names are case-insensitive. Dapper's
+/// <c>DynamicParameters</c>, <c>DbString</c>, type handlers and literal replacements do not apply. To run a statement for each object of a list, write a loop.
+/// </para>
+/// <para>
+/// A list is an array or another collection, but not a string or a byte array. An empty list, or null, matches no row. Keep the lists of one statement to
+/// 5,000 values in total, because more can fail the command. For a longer list, write <c>IN (SELECT value FROM json_each(@ids))</c>, and pass JSON text.
+/// </para>
+/// <para>
+/// Values can have the types that Microsoft.Data.Sqlite accepts, and are stored as it stores them, for example a <c>Guid</c> as uppercase text and an enum as
+/// a number. <c>ExecuteScalar</c> can also read an enum from its name.
+/// </para>
+/// <para>
+/// If an index, a generated column or a check of a <c>WITHOUT ROWID</c> table calls a date function, a write that passes <c>'now'</c> to the same function
+/// scans the table. <c>CURRENT_TIMESTAMP</c> avoids that.
+/// </para>
 /// </remarks>
 public sealed class DatabaseWriter
 {

@@ -14,7 +14,10 @@ public static class ReplicatedDatabaseExtensions
     /// Sends a command, which runs on every node, and returns its reply. The command is retried across leader changes, and is applied only once.
     /// </summary>
     /// <param name="database">The replicated database.</param>
-    /// <param name="command">The command. Its JSON must not exceed <c>raft.limits.max_value_bytes</c>.</param>
+    /// <param name="command">
+    /// The command. Its JSON must not exceed <c>raft.limits.max_value_bytes</c>. A member with <c>[JsonIgnore]</c> is not sent, and one of type
+    /// <c>object</c> arrives as a <c>JsonElement</c>. A command that would lose any other value as JSON is invalid.
+    /// </param>
     /// <param name="cancellationToken">Cancels the wait for the reply. The command may still be applied.</param>
     /// <exception cref="SqlCommandException">A statement failed, for example on a constraint. The command was rolled back.</exception>
     /// <exception cref="ApplyFailedException">The handler threw an exception. The command was rolled back.</exception>
@@ -33,6 +36,19 @@ public static class ReplicatedDatabaseExtensions
     }
 
     /// <summary>Runs a query on a read-only connection to this node's copy of the database. All statements of the query see the same state.</summary>
+    /// <remarks>
+    /// <para>
+    /// A query cannot attach a database, create temporary tables, begin a transaction, or call <c>last_insert_rowid()</c>, <c>changes()</c> or
+    /// <c>total_changes()</c>. It can use only <c>integrity_check</c>, <c>quick_check</c>, <c>foreign_key_check</c> and the pragmas that describe the schema.
+    /// Like a handler, it runs under the invariant culture.
+    /// </para>
+    /// <para>
+    /// A query can register functions and collations. Queries reuse connections, but the functions, collations and open readers of one query end with it. A
+    /// query that replaces a built-in function or collation, or loads an extension, makes the node open a new connection. If you change a setting through the
+    /// connection's raw <c>Handle</c>, restore it. Do not register one function name with a fixed number of arguments in one query, and with a variable
+    /// number in another.
+    /// </para>
+    /// </remarks>
     /// <param name="database">The replicated database.</param>
     /// <param name="query">Runs SQL, for example with Dapper or EF Core. It must read all its results, because the connection is closed when it ends.</param>
     /// <param name="consistency">The read consistency, or null for the node's configured default.</param>
