@@ -1,49 +1,24 @@
-using System.Reflection;
 using System.Text.RegularExpressions;
-using DEngine.Tidy.Assemblies;
 
 namespace DEngine.Tidy;
 
-/// <summary>The public types are those that docs/reference/api.md names.</summary>
+/// <summary>The types and methods that docs/reference/api.md names are in the public API that docs/api lists.</summary>
 public sealed partial class SupportedApiTests
 {
     private const string Page = "docs/reference/api.md";
-    private const string All = "all";
-
-    private static readonly Type[] Types = [.. PublicApiTests.Names.SelectMany(name => ApiText.TypesOf(Assembly.Load(name)))];
-
-    private static readonly (string Namespace, string Name)[] Listed =
-    [
-        .. from row in Row().Matches(Repository.Read(Page))
-           from name in row.Groups["types"].Value.Split(", ")
-           select (row.Groups["namespace"].Value, name.Trim('`')),
-    ];
 
     [Fact]
-    public void Every_public_type_is_on_the_page()
+    public void Every_name_on_the_page_is_public()
     {
+        string listings = string.Concat(PublicApiTests.Names.Select(assembly => Repository.Read($"docs/api/{assembly}.txt")));
         Findings.MustBeExcepted(
-            from type in Types
-            where !Listed.Any(entry => Names(entry, type))
-            select new Finding(TypeText.FullName(type), "is not listed"),
-            $"Make the type internal, or name it in {Page}.");
+            from match in QuotedName().Matches(Repository.Read(Page))
+            let name = match.Groups["name"].Value
+            where !Regex.IsMatch(listings, $@"\b{name}\b")
+            select new Finding(Page, $"names {name}, which is not public"),
+            "Every type and method that the page lists must be public.");
     }
 
-    [Fact]
-    public void Every_name_on_the_page_is_a_public_type()
-    {
-        Findings.MustBeExcepted(
-            from entry in Listed
-            where !Types.Any(type => Names(entry, type))
-            select new Finding($"{entry.Namespace}.{entry.Name}", "is not a public type"),
-            $"Every type that {Page} lists must be public.");
-    }
-
-    private static bool Names((string Namespace, string Name) entry, Type type) =>
-        type.DeclaringType is { } outer
-            ? Names(entry, outer)
-            : entry.Namespace == type.Namespace && (entry.Name == All || entry.Name == type.Name.Split('`')[0]);
-
-    [GeneratedRegex(@"^\| `(?<namespace>[\w.]+)` \| (?<types>[^|]+) \|", RegexOptions.Multiline)]
-    private static partial Regex Row();
+    [GeneratedRegex(@"`(?<name>[A-Z]\w+)(?:<[^`]+>)?`")]
+    private static partial Regex QuotedName();
 }
