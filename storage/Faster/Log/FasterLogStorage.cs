@@ -17,7 +17,7 @@ namespace DEngine.Storage.Faster.Log;
 /// <see cref="Write"/> adds records to FasterLog's memory, where they do not survive a process crash. When <see cref="Sync"/> returns, the records and the
 /// commit that covers them are durable. FasterLog cannot truncate a suffix, so a later record supersedes the earlier ones instead.
 /// </para>
-/// <para>Use the log from one thread at a time. After any I/O error other than a full disk, the log is unusable. See docs/operating/storage.md.</para>
+/// <para>Use the log from one thread at a time. After any I/O error other than a full disk, the log is unusable. See storage/Faster/README.md.</para>
 /// </remarks>
 public sealed partial class FasterLogStorage : ILogStorage
 {

@@ -5,7 +5,7 @@ internal sealed record FasterKeyValueOptions
 {
     /// <summary>
     /// The memory for values, in bytes: a power of two from 4 pages to 1 TiB. The default is 256 MiB. Twice as much is used while a snapshot is being loaded.
-    /// In addition, the ordered keys are kept in memory (see docs/operating/storage.md for the bytes per key).
+    /// In addition, the ordered keys are kept in memory (see docs/operating/sizing.md for the bytes per key).
     /// </summary>
     public long MemoryBytes { get; init; } = 256L << 20;
 
@@ -21,7 +21,7 @@ internal sealed record FasterKeyValueOptions
     public long IndexBytes { get; init; } = 64L << 20;
 
     /// <summary>
-    /// The files are compacted when they exceed twice the size of the values by this many bytes (see docs/operating/storage.md for their maximum size). It must
+    /// The files are compacted when they exceed twice the size of the values by this many bytes (see storage/Faster/README.md for their maximum size). It must
     /// be at least 1. The default is 64 MiB.
     /// </summary>
     public long GarbageBytes { get; init; } = 64L << 20;
