@@ -64,8 +64,9 @@ public sealed class SchemaTests
     public void The_reference_page_has_every_field()
     {
         string page = ConfigurationReference.ToMarkdown();
-        Assert.All(ConfigurationSchema.Fields, f => Assert.Contains($"| `{f.Path[(f.Path.LastIndexOf('.') + 1)..]}` |", page, StringComparison.Ordinal));
-        Assert.Contains("| `election_timeout_min` | `Election:ElectionTimeoutMinMs` | `1000` | 10 to 60000 ms |", page, StringComparison.Ordinal);
+        Assert.All(ConfigurationSchema.Fields, f =>
+            Assert.Contains($"{f.Path[(f.Path.LastIndexOf('.') + 1)..]}` | `{f.Option.Replace('.', ':')}` |", page, StringComparison.Ordinal));
+        Assert.Contains("| `election.election_timeout_min` | `Election:ElectionTimeoutMinMs` | `1000` | 10 to 60000 ms |", page, StringComparison.Ordinal);
         Assert.Contains("| `status` | `Status` | `\"active\"` |", page, StringComparison.Ordinal);
     }
 

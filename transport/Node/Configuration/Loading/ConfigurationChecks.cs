@@ -22,12 +22,8 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationD
         $"`{FieldPaths.Heartbeat}` must be less than half of `{FieldPaths.ElectionTimeoutMin}`, so that one lost heartbeat does not start an election.",
         $"`{FieldPaths.LeaseDuration}` × 1.05 / 0.95 must be less than `{FieldPaths.ElectionTimeoutMin}`, "
             + $"so that no other leader is elected while a lease is valid, even if clocks drift by {DriftPercentMax}% in opposite directions.",
-        $"IDs and addresses in `{FieldPaths.InitialCluster}` must be unique. One of the IDs must be `{FieldPaths.NodeId}`, "
-            + "and at least one member must be a voter.",
-        $"The node must be able to create and write to `{FieldPaths.DbRootDir}` and, for the standalone server, `{FieldPaths.LogDir}`.",
         $"Unless `{FieldPaths.ListenAddress}` is a loopback address, the node needs `{FieldPaths.Secret}`, `{FieldPaths.EnableTls}` or "
             + $"`{FieldPaths.Insecure}`. [A cluster on one machine](../operating/security.md#where-a-node-listens) needs none of them.",
-        $"If the monitoring port is enabled, `{FieldPaths.PrometheusPort}` must differ from the port in `{FieldPaths.ListenAddress}`.",
     ];
 
     public void Run()

@@ -17,14 +17,12 @@ internal static class ConfigurationReference
 
         - Environment variables override the file: `DENGINE__CLUSTER__NODE_ID=2` sets `cluster.node_id`. Strings need no quotes.
         - Command-line arguments override both: `dengine start --config n1.toml cluster.node_id=2`.
-        - A node with an invalid configuration does not start. It prints the file, line, field and allowed values for each error, and exits with code 2.
-          If the file is not valid TOML, it prints only the first error. [`dengine check`](command-line.md#validate-a-configuration) runs the same
-          validation without starting the node.
-        - If the default is "automatic", the node chooses the value unless you set one. Omit such a field unless you need a fixed value.
+        - A node with an invalid configuration prints its errors, and exits with code 2.
+          [`dengine check`](command-line.md#validate-a-configuration) runs the same validation without starting the node.
+        - If the default is "automatic", the node chooses the value unless you set one.
         - Named values such as `"LeaseRead"` are case-insensitive, and can be written with or without `_`.
-        - A directory path can begin with `~`, `$NAME` or `%NAME%`, which the node expands. If the node already has files under the unexpanded path, it
-          keeps using them and logs a message.
-        - Use names rather than numbers for `role` and `status`. The numbers match d-engine before 0.2.3; later d-engine versions count from 1.
+        - A directory path can begin with `~`, `$NAME` or `%NAME%`, which the node expands. A relative path starts at the working directory.
+        - Use names rather than numbers for `role` and `status`, because versions of d-engine number them differently.
         - In an application's `appsettings.json`, you can use either the property names or the field names in the tables below. If a setting appears
           under both names, the later configuration source wins.
 
@@ -47,16 +45,19 @@ internal static class ConfigurationReference
     {
         StringBuilder page = new(Introduction.ReplaceLineEndings("\n"));
         DEngineOptions defaults = new();
-        foreach (IGrouping<string, ConfigurationField<DEngineOptions>> section in ConfigurationSchema.Fields.GroupBy(f => Section(f.Path)))
+        foreach (IGrouping<string, ConfigurationField<DEngineOptions>> section in
+            ConfigurationSchema.Fields.GroupBy(f => TableOf(f.Path)).OrderBy(table => table.Key.Length == 0))
         {
-            AppendTable(page, section.Key.Length == 0 ? "## Top level" : $"## [{section.Key}]", section, defaults, f => Name(f.Path));
+            string title = section.Key.Length == 0 ? "## Other settings" : $"## [{section.Key}]";
+            AppendTable(page, title, section, defaults, f => f.Path[section.Key.Length..].TrimStart('.'));
             if (section.Key == Section(FieldPaths.InitialCluster))
                 AppendTable(page, "### Members of `initial_cluster`", ConfigurationSchema.MemberFields, new ClusterMember(), f => f.Path);
             if (section.Key == Section(FieldPaths.Strategy))
                 AppendTable(page, "### Fields of `flush_policy`", ConfigurationSchema.BatchFields, new BatchFlush(), f => f.Path);
         }
 
-        _ = page.Append("\n## Validation rules\n\n");
+        _ = page.Append("\n## Validation rules\n\n")
+            .Append("Check these rules when you change timeouts or the listen address. The node explains other invalid combinations when it rejects them.\n\n");
         foreach (string rule in ConfigurationChecks.Rules)
             _ = page.Append(CultureInfo.InvariantCulture, $"- {rule}\n");
         return page.ToString();
@@ -70,13 +71,16 @@ internal static class ConfigurationReference
         {
             string shownDefault = field.IsRequired ? "required" : field.IsAutomatic ? "automatic"
                 : field.Show(defaults) is "none" ? "none" : $"`{field.Show(defaults)}`";
-            string effect = field.WithoutEffect is { } reason ? $" *No effect in this version: {reason}.*" : "";
+            string description = field.WithoutEffect is { } reason ? $"*No effect in this version: {reason}.*" : field.Summary;
             string property = field.Option.Replace('.', ':');
-            _ = page.Append(CultureInfo.InvariantCulture, $"| `{name(field)}` | `{property}` | {shownDefault} | {field.Allowed} | {field.Summary}{effect} |\n");
+            _ = page.Append(CultureInfo.InvariantCulture, $"| `{name(field)}` | `{property}` | {shownDefault} | {field.Allowed} | {description} |\n");
         }
     }
 
     private static string Section(string path) => path[..Math.Max(path.LastIndexOf('.'), 0)];
 
-    private static string Name(string path) => path[(path.LastIndexOf('.') + 1)..];
+    /// <summary>Returns the section under which a field is listed. A section with one or two fields is merged into [raft], or into the top level.</summary>
+    private static string TableOf(string path) =>
+        ConfigurationSchema.Fields.Count(field => Section(field.Path) == Section(path)) > 2 ? Section(path)
+        : path.StartsWith("raft.", StringComparison.Ordinal) ? "raft" : "";
 }

@@ -18,10 +18,10 @@ internal static class ConfigurationSchema
     public static IReadOnlyList<ConfigurationField<ClusterMember>> MemberFields { get; } =
     [
         new ConfigurationField<ClusterMember, uint>("id", new IntegerType<uint>(1, uint.MaxValue, ""), m => m.Id, (m, v) => m.Id = v,
-            "The member's ID, which must be unique in the cluster.") { IsRequired = true },
+            "The member's unique ID.") { IsRequired = true },
         new ConfigurationField<ClusterMember, string?>("address", new AddressType(isRequired: true, allowsPortZero: true),
             m => m.Address, (m, v) => m.Address = v ?? "",
-            "The address at which other nodes reach the member. It must be unique in the cluster.") { IsRequired = true },
+            "The unique address at which other nodes reach the member.") { IsRequired = true },
         new ConfigurationField<ClusterMember, MemberRole>("role", Roles, m => m.Role, (m, v) => m.Role = v,
             "Whether the member is a voter or a learner. Follower, candidate and leader all mean voter."),
         new ConfigurationField<ClusterMember, MemberStatus>("status", Statuses, m => m.Status, (m, v) => m.Status = v,
@@ -75,9 +75,9 @@ internal static class ConfigurationSchema
             o => o.Cluster.PreferredLeaders, (o, v) => o.Cluster.PreferredLeaders = v,
             "The nodes that should lead. A leader that is not listed transfers leadership to a listed voter that is healthy and has caught up."),
         Path(FieldPaths.DbRootDir, isRequired: true, o => o.Cluster.DbRootDir, (o, v) => o.Cluster.DbRootDir = v ?? "",
-            "The directory under which the node stores its Raft log and snapshots. A relative path starts at the working directory."),
+            "The directory under which the node stores its Raft log and snapshots."),
         Path(FieldPaths.LogDir, isRequired: true, o => o.Cluster.LogDir, (o, v) => o.Cluster.LogDir = v ?? "",
-            "The directory for text log files. A relative path starts at the working directory."),
+            "The directory for text log files."),
         new ConfigurationField<DEngineOptions, string?>("cluster.cluster_id", new IdentifierType(),
             o => o.Cluster.ClusterId, (o, v) => o.Cluster.ClusterId = v, "The cluster's name, \"dengine\" by default. Nodes from other clusters are rejected."),
         new ConfigurationField<DEngineOptions, string?>(FieldPaths.Secret, new SecretType(), o => o.Cluster.Secret, (o, v) => o.Cluster.Secret = v,
@@ -265,7 +265,7 @@ internal static class ConfigurationSchema
         Integer("backup.full_interval_hours", 1, 8760, "hours", o => o.Backup.FullIntervalHours, (o, v) => o.Backup.FullIntervalHours = v,
             "The interval between full backups. Under a heavy write load, the next full backup is taken earlier."),
         Integer("backup.keep_days", 0, 36_500, "days", o => o.Backup.KeepDays, (o, v) => o.Backup.KeepDays = v,
-            "The retention period for point-in-time recovery. Any point in this period can be restored, and older files are deleted. 0 keeps all files."),
+            "The retention period for point-in-time recovery. Older files are deleted. 0 keeps all files."),
         Integer("backup.keep_monthly", 0, 1200, "months", o => o.Backup.KeepMonthly, (o, v) => o.Backup.KeepMonthly = v,
             "The number of months for which [each month's first full backup is kept](../operating/archive.md#keep-monthly-backups), "
             + "without the log that follows it."),
