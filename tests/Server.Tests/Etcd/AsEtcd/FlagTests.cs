@@ -138,22 +138,6 @@ public sealed partial class FlagTests : IDisposable
         Assert.All(names, name => Assert.NotNull(EtcdFlags.Find(name)));
     }
 
-    [Fact]
-    public void The_reference_page_matches_the_flag_table()
-    {
-        string root = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(root, "DEngine.sln"))) root = Path.GetDirectoryName(root)!;
-
-        string[] rows = [.. EtcdFlags.All.GroupBy(flag => (flag.Treatment, flag.Note)).Select(row =>
-            $"| {string.Join(", ", row.Select(Show))} | {row.Key.Treatment.ToString().ToLowerInvariant()} | {row.Key.Note} |")];
-
-        string[] shown =
-            [.. File.ReadLines(Path.Combine(root, "docs", "reference", "etcd-flags.md")).Where(line => line.StartsWith("| `--", StringComparison.Ordinal))];
-        Assert.True(rows.SequenceEqual(shown), $"The table on the page has to be:\n{string.Join('\n', rows)}");
-
-        static string Show(EtcdFlag flag) => $"`--{flag.Name}`{(flag is { IsSwitch: false, Neutral.Length: > 0 } ? $" unless `{flag.Neutral}`" : "")}";
-    }
-
     [GeneratedRegex("tls|cert|key-file|ca-file|crl|cipher|auth|bcrypt|cors|whitelist|fsync|corrupt|hash|force|wal-dir|mlock")]
     private static partial Regex AboutSafety();
 

@@ -5,7 +5,10 @@ using static Etcdserverpb.RangeRequest.Types;
 
 namespace DEngine.Server.Tests.Etcd.Differential;
 
-/// <summary>Where DEngine differs from etcd on purpose, apart from its revisions. docs/reference/etcd-differences.md lists the same.</summary>
+/// <summary>
+/// Where DEngine differs from etcd on purpose, apart from its revisions. docs/reference/etcd-differences.md and transport/Apis/Etcd/Services/README.md list
+/// the same.
+/// </summary>
 internal static class Differences
 {
     /// <summary>Returns a request to which etcd responds as DEngine should respond to the given one.</summary>

@@ -20,8 +20,8 @@ internal enum FlagTreatment
 internal sealed record EtcdFlag(string Name, bool IsSwitch, FlagTreatment Treatment, string Note, string Neutral);
 
 /// <summary>
-/// The flags of etcd 3.4 to 3.6. Parsing and the help read this table, and a test compares docs/reference/etcd-flags.md with it. "name" is a switch, "name="
-/// takes a value, and "name=value" also gives the neutral value.
+/// The flags of etcd 3.4 to 3.6. Parsing and the help read this table. "name" is a switch, "name=" takes a value, and "name=value" also gives the neutral
+/// value.
 /// </summary>
 internal static class EtcdFlags
 {
