@@ -16,6 +16,24 @@ namespace DEngine;
 /// Changes require feature level 0.2 or later. While authentication is enabled, they also require the <c>root</c> role or the client of an embedded node. A
 /// rejected change throws an <see cref="InvalidRequestException"/> whose code identifies the cause, such as <see cref="ErrorCodes.UserExists"/>.
 /// </remarks>
+/// <example>
+/// <code>
+/// using DEngine;
+///
+/// await using DEngineClient client = DEngineClient.Connect("127.0.0.1:9081");
+/// (string rootPassword, string workerPassword) = (Console.ReadLine()!, Console.ReadLine()!);
+///
+/// StoreAuth auth = client.Auth;
+/// await auth.AddUserAsync("root", rootPassword);
+/// await auth.GrantRoleAsync("root", "root");
+/// await auth.AddRoleAsync("jobs");
+/// await auth.GrantPermissionAsync("jobs", KeyRange.Prefix("jobs/"), KeyAccess.ReadWrite);
+/// await auth.GrantServicePermissionAsync("jobs", "queue", ServiceAccess.Commands, message: "Take");
+/// await auth.AddUserAsync("worker", workerPassword);
+/// await auth.GrantRoleAsync("worker", "jobs");
+/// await auth.EnableAsync();
+/// </code>
+/// </example>
 public sealed class StoreAuth
 {
     private readonly StoreCalls _calls;

@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Writes the parts of the responses that describe a state machine's internals. See docs/reference/http.md.</summary>
+/// <summary>Writes the parts of the responses that describe a state machine's internals. See Routes/README.md.</summary>
 internal static class MachineJson
 {
     /// <summary>
