@@ -60,13 +60,17 @@ export NUGET_PACKAGES=$work/cache
 code_block() { awk -v block="$2" '/^```/ { if (inside) exit; inside = /^```csharp/ && ++seen == block; next } inside' "$root/$1"; }
 
 # Builds the first program of a page in its own project, which references the given packages: program NAME PAGE SDK PACKAGE=VERSION ...
-# $block chooses another block as the program, and $types one with the types that it uses.
+# $block chooses another block as the program, and $types one with the types that it uses. If PAGE is a directory, its source files are the program.
 program() {
   local name=$1 page=$2 sdk=$3 reference
   shift 3
   mkdir -p "$work/$name"
   [ -z "${types:-}" ] || code_block "$page" "$types" >"$work/$name/Types.cs"
-  code_block "$page" "${block:-1}" | sed "s/127\.0\.0\.1:908[0-9]/127.0.0.1:$port/g; ${edit:-}" >"$work/$name/Program.cs"
+  if [ -d "$root/$page" ]; then
+    cp "$root/$page"/*.cs "$work/$name"
+  else
+    code_block "$page" "${block:-1}" | sed "s/127\.0\.0\.1:908[0-9]/127.0.0.1:$port/g; ${edit:-}" >"$work/$name/Program.cs"
+  fi
   [ -s "$work/$name/Program.cs" ] || fail "$page has no program"
   # Check that no dependency brings extension methods that conflict with those of .NET for IAsyncEnumerable.
   echo 'internal static class Rivals { public static ValueTask<int> Count(IAsyncEnumerable<int> some) => some.Select(x => x + 1).CountAsync(); }' \
@@ -221,7 +225,7 @@ cp "$work/own/Types.cs" "$work/own-simulated/Tally.cs"
 edit='s/seeds: 20/seeds: 2/; s/20 seeds/2 seeds/' program own-simulated docs/guides/simulation.md Microsoft.NET.Sdk "DEngine.Simulation=$version"
 says own-simulated '2 seeds passed'
 
-types=1 block=2 program own-log docs/guides/own-log.md Microsoft.NET.Sdk "DEngine.Testing=$version"
+program own-log examples/own-log Microsoft.NET.Sdk "DEngine.Testing=$version"
 says own-log '[1-9][0-9]* cases passed'
 
 # The page's fourth block tests that state machine. Two seeds show that the package works.
