@@ -55,7 +55,7 @@ internal sealed class StateShape
         if (shape._typesWithHiddenFields.Count == 0) return;
         rules?.Warnings.Add($"Native AOT hides the fields of {string.Join(", ", shape._typesWithHiddenFields.Select(TypeFacts.NameOf))}, "
             + "so any data that is not serialized to JSON would be silently lost when a snapshot is restored. "
-            + "Once the cluster has feature level 0.5, put [DynamicDependency(DynamicallyAccessedMemberTypes.AllFields, "
+            + "Put [DynamicDependency(DynamicallyAccessedMemberTypes.AllFields, "
             + $"typeof({TypeFacts.NameOf(shape._typesWithHiddenFields[0])}))] on the state machine's constructor, for each of these types.");
     }
 

@@ -8,7 +8,7 @@ internal sealed class TransferCommand(Terminal terminal) : ClusterCommand(termin
 {
     private readonly Argument<uint?> _node = new("NODE")
     {
-        Description = "The ID of the new leader. Default: the voter with the longest log",
+        Description = "The ID of the new leader. Default: the healthiest voter that is up to date",
         Arity = ArgumentArity.ZeroOrOne,
         CustomParser = WholeNumber.OptionalFrom(1u),
     };
