@@ -175,18 +175,18 @@ publisher=$!
 set +m
 
 mkdir "$work/seats"
-code_block README.md 1 >"$work/seats/Types.cs"
+code_block README.md 2 >"$work/seats/Types.cs"
 # C# 12 ignores OverloadResolutionPriority, as F# does: no call may depend on it.
 language=12 in_host seats 'builder.Services.AddDEngineService<SeatHolds>("seats");' \
   'if (await host.Services.GetRequiredKeyedService<IServiceClient>("seats").SendAsync(new Hold(7))) Console.WriteLine("seat 7 is held");'
 says seats hello
 grep -qx 'seat 7 is held' "$work/seats/said" || fail "the service of README.md did not hold the seat"
 
-types=1 block=2 program readme README.md Microsoft.NET.Sdk "DEngine=$version" "Microsoft.Extensions.Hosting=$hosting"
+types=2 block=3 program readme README.md Microsoft.NET.Sdk "DEngine=$version" "Microsoft.Extensions.Hosting=$hosting"
 says readme 'Ada gets seat 7: True'
 diff <(grep ' gets seat 7: [TF]' "$root/README.md") "$work/readme/said" || fail "the program of README.md does not print the output that the README shows"
 says readme 'Ada gets seat 7: False'
-types=1 block=3 program readme-simulated README.md Microsoft.NET.Sdk "DEngine.Simulation=$version"
+types=2 block=4 program readme-simulated README.md Microsoft.NET.Sdk "DEngine.Simulation=$version"
 says readme-simulated '3 seeds passed'
 sed -i 's|\$"seat/{hold.Seat}"|"seat"|' "$work/readme-simulated/Types.cs"
 dotnet build "$work/readme-simulated" --no-restore --nologo -v quiet -o "$work/readme-simulated/out" >/dev/null
@@ -248,6 +248,9 @@ excluded=$(dotnet msbuild "$work/web" -getProperty:DefaultItemExcludes)
 program s3 transport/Integrations/S3/README.md Microsoft.NET.Sdk.Web "DEngine.S3=$version"
 program database transport/Sql/Sqlite/PACKAGE.md Microsoft.NET.Sdk.Web "DEngine.Sqlite=$version"
 program context transport/Sql/EntityFrameworkCore/PACKAGE.md Microsoft.NET.Sdk.Web "DEngine.EntityFrameworkCore=$version"
+code_block README.md 1 >"$work/registration"
+edit="/AddDEngine(/d; /AddDbContext/{r $work/registration"$'\n''d}' \
+  program readme-context transport/Sql/EntityFrameworkCore/PACKAGE.md Microsoft.NET.Sdk.Web "DEngine.EntityFrameworkCore=$version"
 
 "$root/.ci/test-tutorial.sh" "$work/packages"
 [ -z "${TRIMMED:-}" ] || "$root/.ci/test-tutorial.sh" "$work/packages" docs/guides/sqlite.md

@@ -106,7 +106,7 @@ public sealed partial class DocumentationTests
         HashSet<string> listed = [.. Markdown.LinksOf(IndexPage).Select(link => link.Path)];
         Findings.MustBeExcepted(
             from page in Repository.Files("*.md")
-            where page.StartsWith("docs/", StringComparison.Ordinal) && page != IndexPage && !listed.Contains(page) && !HasMoved(page)
+            where page.StartsWith("docs/", StringComparison.Ordinal) && page != IndexPage && !listed.Contains(page)
             select new Finding(page, $"has no link in {IndexPage}"),
             "A reader can find every page.");
     }
@@ -146,9 +146,6 @@ public sealed partial class DocumentationTests
             select new Finding(page, $"names {path}, which does not exist"),
             "What the texts point at is there.");
     }
-
-    /// <summary>A moved page leaves a stub at its old path if a released message or package names that path.</summary>
-    private static bool HasMoved(string page) => Repository.Read(page).Contains("\nThis page has moved to [", StringComparison.Ordinal);
 
     private static IEnumerable<(string Number, string Section)> Invariants() =>
         InvariantSection().Matches(Repository.Read(InvariantsPage)).Select(match => (match.Groups["number"].Value, match.Value));

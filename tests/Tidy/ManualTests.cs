@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace DEngine.Tidy;
 
-/// <summary>Checks that the pages for users describe only the current release, and leave older releases to the upgrade page.</summary>
+/// <summary>Checks that the pages for users stay short, describe only the current release, and leave older releases to the upgrade page.</summary>
 public sealed partial class ManualTests
 {
     /// <summary>The benchmarks page is checked less strictly, because its ratios, such as 0.5, look like the numbers of feature levels.</summary>
@@ -11,6 +11,15 @@ public sealed partial class ManualTests
     private static readonly string[] PagesForUsers = ["README.md", "docs/", "examples/", "storage/Testing/", "transport/"];
 
     private static readonly string[] PagesWithHistory = ["docs/operating/upgrading.md", "docs/reference/glossary.md", "docs/internals/"];
+
+    [Fact]
+    public void The_manual_has_at_most_75000_words()
+    {
+        int words = Repository.Files("*.md")
+            .Where(page => page.StartsWith("docs/", StringComparison.Ordinal) && !IsAmong(page, ["docs/internals/", "docs/site/"]))
+            .Sum(page => Repository.Read(page).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).Length);
+        Assert.True(words <= 75_000, $"The manual has {words} words. Merge duplicates, or move detail to where its reader is, and do not compress sentences.");
+    }
 
     [Fact]
     public void A_page_for_users_names_no_older_release_and_no_number_of_a_feature_level()
@@ -22,7 +31,7 @@ public sealed partial class ManualTests
             from line in Repository.Read(page).Split('\n').Index()
             from number in HistoryIn(line.Item, today, hasRatios: page == BenchmarksPage)
             select new Finding($"{page}:{line.Index + 1}", $"names {number}"),
-            "What concerns an older release or a feature level stands in docs/operating/upgrading.md.");
+            "What concerns an older release or a feature level stands in docs/operating/upgrading.md or CHANGELOG.md.");
     }
 
     [Theory]
@@ -48,8 +57,8 @@ public sealed partial class ManualTests
     [GeneratedRegex("<Version>(?<version>[^<]+)</Version>")]
     private static partial Regex VersionProperty();
 
-    /// <summary>A benchmark's command may name its release, and d-engine has releases of its own.</summary>
-    [GeneratedRegex(@"(?<![\w.]|RELEASE=|d-engine before )0\.\d+\.\d+(?!\.?\d)")]
+    /// <summary>A benchmark's command may name its release.</summary>
+    [GeneratedRegex(@"(?<![\w.]|RELEASE=)0\.\d+\.\d+(?!\.?\d)")]
     private static partial Regex Release();
 
     /// <summary>Matches a number such as "0.5" in a sentence, unless it has a unit, starts a range or is an argument in code.</summary>
