@@ -12,7 +12,7 @@ internal static class FuzzCommand
 
     private const int HangMs = 10_000, InputBytesMax = 16 << 10;
 
-    private static readonly string[] Libraries = ["Protocol", "Core", "Storage", "Network", "AspNetCore", "Etcd"];
+    private static readonly string[] Libraries = ["Protocol", "Core", "Storage", "Hosting", "AspNetCore", "Etcd"];
 
     /// <returns>0 if nothing was found, 1 if there are findings, and 2 if the fuzzer could not run.</returns>
     public static int Run(string output, string minutes, string[] names)
@@ -60,7 +60,12 @@ internal static class FuzzCommand
         Directory.CreateDirectory(copy);
         foreach (string file in Directory.GetFiles(AppContext.BaseDirectory)) File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
         foreach (string library in Libraries)
-            _ = Fuzzer.Instrument(Path.Combine(copy, $"DEngine.{library}.dll"), type => type.StartsWith("DEngine", StringComparison.Ordinal), Options.Value);
+        {
+            // Only the network code of the node parses a caller's bytes.
+            string prefix = library == "Hosting" ? "DEngine.Network" : "DEngine";
+            _ = Fuzzer.Instrument(Path.Combine(copy, $"DEngine.{library}.dll"), type => type.StartsWith(prefix, StringComparison.Ordinal), Options.Value);
+        }
+
         return Path.Combine(copy, Path.GetFileName(typeof(FuzzCommand).Assembly.Location));
     }
 
