@@ -154,6 +154,8 @@ internal sealed class MembershipAdmin(
         }
 
         bool hasProgressed = step.Reason == ReplacementReason.NotCaughtUp && replacement.HasProgressed;
+
+        // The CLI of 0.8.0 searches for this phrase.
         string wait = hasProgressed ? "it has to catch up, and is making progress" : ReplacementText.WaitOf(step.Reason);
         string message = $"The replacement of node {node} is incomplete: {wait}. The cluster has {voters} voters until that node can vote. Retry to continue.";
         return new UnknownOutcomeException(message) { HasProgressed = hasProgressed };
