@@ -77,7 +77,7 @@ internal sealed class PreparedStatement : IDisposable
     {
         for (int i = 0; i < values.Length; i++)
         {
-            if (StoredValue.TryConvert(values[i]) is not { } value) return false;
+            if (SqlValue.TryConvert(values[i]) is not { } value) return false;
             _connection.Check(value.Bind(_statement, i + 1));
         }
 

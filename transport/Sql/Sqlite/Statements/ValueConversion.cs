@@ -22,7 +22,7 @@ internal sealed class ValueConversion : IDisposable
 
     /// <summary>Returns the value that SQLite would receive for a parameter: null, a long, a double, a string or a byte array.</summary>
     public static object? ToStored(SqliteParameter parameter) =>
-        HasDefaultForm(parameter) && StoredValue.TryConvert(parameter.Value) is { } stored ? stored.ToObject() : Convert(parameter);
+        HasDefaultForm(parameter) && SqlValue.TryConvert(parameter.Value) is { } stored ? stored.ToObject() : Convert(parameter);
 
     /// <summary>Returns a reader whose only row has the stored values, or the number 1 if there are none. Dispose of it before the next call.</summary>
     public DbDataReader Read(object?[] values)

@@ -179,7 +179,7 @@ internal sealed class TrialState : IDisposable
         int result;
         try
         {
-            for (int i = 0; i < values.Length; i++) _connection.Check(StoredValue.TryConvert(values[i])?.Bind(query, i + 1) ?? raw.SQLITE_MISMATCH);
+            for (int i = 0; i < values.Length; i++) _connection.Check(SqlValue.TryConvert(values[i])?.Bind(query, i + 1) ?? raw.SQLITE_MISMATCH);
             while (raw.sqlite3_step(query) == raw.SQLITE_ROW) rows.Add(query);
         }
         finally

@@ -4,7 +4,7 @@ using SQLitePCL;
 namespace DEngine.Sqlite;
 
 /// <summary>A value in one of SQLite's five storage classes. Numbers are not boxed.</summary>
-internal readonly struct StoredValue
+internal readonly struct SqlValue
 {
     private const string DateTimeFormat = "yyyy-MM-dd HH:mm:ss.FFFFFFF", DateTimeOffsetFormat = DateTimeFormat + "zzz";
     private const string DecimalFormat = "0.0###########################";
@@ -14,32 +14,32 @@ internal readonly struct StoredValue
     private readonly string? _text;
     private readonly byte[]? _blob;
 
-    private StoredValue(long integer) => _integer = integer;
+    private SqlValue(long integer) => _integer = integer;
 
-    private StoredValue(double real) => _real = real;
+    private SqlValue(double real) => _real = real;
 
-    private StoredValue(string text) => _text = text;
+    private SqlValue(string text) => _text = text;
 
-    private StoredValue(byte[] blob) => _blob = blob;
+    private SqlValue(byte[] blob) => _blob = blob;
 
     /// <summary>Converts the common types of value to the forms that Microsoft.Data.Sqlite documents for them.</summary>
     /// <returns>Null if the value is left to Microsoft.Data.Sqlite, which converts or rejects it.</returns>
-    public static StoredValue? TryConvert(object? value) => value switch
+    public static SqlValue? TryConvert(object? value) => value switch
     {
-        string text => new StoredValue(text),
-        long number => new StoredValue(number),
-        int number => new StoredValue(number),
-        null or DBNull => default(StoredValue),
-        Enum member when member.GetTypeCode() == TypeCode.Int32 => new StoredValue(Convert.ToInt64(member, CultureInfo.InvariantCulture)),
-        bool flag => new StoredValue(flag ? 1 : 0),
-        double number when !double.IsNaN(number) => new StoredValue(number),
+        string text => new SqlValue(text),
+        long number => new SqlValue(number),
+        int number => new SqlValue(number),
+        null or DBNull => default(SqlValue),
+        Enum member when member.GetTypeCode() == TypeCode.Int32 => new SqlValue(Convert.ToInt64(member, CultureInfo.InvariantCulture)),
+        bool flag => new SqlValue(flag ? 1 : 0),
+        double number when !double.IsNaN(number) => new SqlValue(number),
 
         // The runtime also lets an sbyte[] pass as a byte[].
-        byte[] bytes when bytes.GetType() == typeof(byte[]) => new StoredValue(bytes),
-        Guid id => new StoredValue(id.ToString().ToUpperInvariant()),
-        DateTime time => new StoredValue(time.ToString(DateTimeFormat, CultureInfo.InvariantCulture)),
-        DateTimeOffset time => new StoredValue(time.ToString(DateTimeOffsetFormat, CultureInfo.InvariantCulture)),
-        decimal number => new StoredValue(number.ToString(DecimalFormat, CultureInfo.InvariantCulture)),
+        byte[] bytes when bytes.GetType() == typeof(byte[]) => new SqlValue(bytes),
+        Guid id => new SqlValue(id.ToString().ToUpperInvariant()),
+        DateTime time => new SqlValue(time.ToString(DateTimeFormat, CultureInfo.InvariantCulture)),
+        DateTimeOffset time => new SqlValue(time.ToString(DateTimeOffsetFormat, CultureInfo.InvariantCulture)),
+        decimal number => new SqlValue(number.ToString(DecimalFormat, CultureInfo.InvariantCulture)),
         _ => null,
     };
 
