@@ -21,6 +21,7 @@ public sealed class SlowTransferTests
         await cluster[lost].TerminateAsync();
         Directory.Delete(cluster.DataOf(lost), recursive: true);
         cluster.Start(lost);
+        await cluster[lost].UntilOutputContainsAsync("does not match the one recorded in the cluster membership");
 
         Task<Session> replacing = Session.Run("replace", $"{lost}", "--endpoints", cluster.Endpoints);
         string stage = $"node {lost} is catching up: it is receiving the leader's snapshot";
