@@ -72,8 +72,8 @@ internal static class RejectionErrors
                 + "returned. DeleteAllAsync, 'dengine delete --prefix --in-pieces' and POST /delete with a limit do this for you.",
             RejectionCause.DiskFull =>
                 $"The disk of node {node} is full: nothing was written. Reads and deletions still work. Free space on the volume of its data directory, "
-                + $"{(machine is "" ? "or delete keys" : "delete keys, or send commands that are declared to shrink the state (Shrinks)")}. No restart is "
-                + "needed.",
+                + $"{(machine is "" ? "or delete keys" : "delete rows or keys, or send commands that are declared to shrink the state (Shrinks)")}. "
+                + "No restart is needed.",
             RejectionCause.DiskExhausted =>
                 $"The disk of node {node} is full, and has no space even for deletions: nothing was written. Reads still work. Free space on the volume "
                 + "of its data directory, or enlarge the volume. If the volume shows free space, check its inodes (df -i) and quotas. No restart is "

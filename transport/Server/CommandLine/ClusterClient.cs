@@ -294,7 +294,7 @@ internal sealed partial class ClusterClient : IDisposable
             string reason = e.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused } ? "refused the connection"
                 : e.HttpRequestError == HttpRequestError.NameResolutionError ? "has a host name that cannot be resolved"
                 : e.InnerException is TlsException tls
-                    ? $"cannot be reached over TLS: {tls.Message}{(tls.HasNoCertificate ? "" : " (check --cacert and --endpoints)")}"
+                    ? $"cannot be reached over TLS: {tls.Message}{(tls.HasNoCertificate ? "" : " (check DENGINE_SECRET or --cacert, and --endpoints)")}"
                 : $"cannot be reached: {e.InnerException?.Message}";
             return new(null, $"{endpoint} {reason}", content is { IsSent: true } ? AttemptEnd.Broken : AttemptEnd.NotSent);
         }
