@@ -250,7 +250,7 @@ program database transport/Sql/Sqlite/PACKAGE.md Microsoft.NET.Sdk.Web "DEngine.
 program context transport/Sql/EntityFrameworkCore/PACKAGE.md Microsoft.NET.Sdk.Web "DEngine.EntityFrameworkCore=$version"
 code_block README.md 1 >"$work/registration"
 edit="/AddDEngine(/d; /AddDbContext/{r $work/registration"$'\n''d}' \
-  program readme-context transport/Sql/EntityFrameworkCore/PACKAGE.md Microsoft.NET.Sdk.Web "DEngine.EntityFrameworkCore=$version"
+  program readme-context transport/Sql/EntityFrameworkCore/PACKAGE.md Microsoft.NET.Sdk.Web "DEngine.EntityFrameworkCore=$version" "DEngine.AspNetCore=$version"
 
 "$root/.ci/test-tutorial.sh" "$work/packages"
 [ -z "${TRIMMED:-}" ] || "$root/.ci/test-tutorial.sh" "$work/packages" docs/guides/sqlite.md
