@@ -249,7 +249,7 @@ program s3 transport/Integrations/S3/README.md Microsoft.NET.Sdk.Web "DEngine.S3
 program database transport/Sql/Sqlite/PACKAGE.md Microsoft.NET.Sdk.Web "DEngine.Sqlite=$version"
 program context transport/Sql/EntityFrameworkCore/PACKAGE.md Microsoft.NET.Sdk.Web "DEngine.EntityFrameworkCore=$version"
 code_block README.md 1 >"$work/registration"
-edit="/AddDEngine(/d; /AddDbContext/{r $work/registration"$'\n''d}' \
+edit="1s/^/using DEngine; /; /AddDEngine(/d; /AddDbContext/{r $work/registration"$'\n''d}' \
   program readme-context transport/Sql/EntityFrameworkCore/PACKAGE.md Microsoft.NET.Sdk.Web "DEngine.EntityFrameworkCore=$version" "DEngine.AspNetCore=$version"
 
 "$root/.ci/test-tutorial.sh" "$work/packages"
