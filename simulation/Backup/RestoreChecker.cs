@@ -115,7 +115,7 @@ internal sealed class RestoreChecker(SimulatedWorld world, RunPlan plan)
     {
         try
         {
-            use(new RestoredCluster(plan, backup, NextStream(), world.Machine));
+            use(new RestoredCluster(plan, backup, NextStream(), world.Machine, world.Preformed));
         }
         catch (ViolationException broken) when (!broken.Message.StartsWith("BAK", StringComparison.Ordinal))
         {

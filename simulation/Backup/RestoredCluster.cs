@@ -1,5 +1,8 @@
+using DEngine.Core.Members;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Named;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants;
@@ -47,7 +50,8 @@ internal sealed class RestoredCluster
     /// <param name="backup">The backup from which the new cluster starts.</param>
     /// <param name="random">The random stream for the new cluster.</param>
     /// <param name="oldChecker">The tracker of the old cluster's application state machine, or null if there is none.</param>
-    public RestoredCluster(RunPlan old, Backup backup, DeterministicRandom random, StateMachineChecker? oldChecker = null)
+    /// <param name="preformed">The first membership of the old cluster if it was formed before the run, in which case no entry contains it.</param>
+    public RestoredCluster(RunPlan old, Backup backup, DeterministicRandom random, StateMachineChecker? oldChecker = null, Membership? preformed = null)
     {
         (_backup, _random) = (backup, random);
         _id = BackupFileChecker.Verify(backup, ref _random);
@@ -55,6 +59,7 @@ internal sealed class RestoredCluster
         _plan = PlainPlan.CreateOtherCluster(old, _random.NextUInt64()) with { Machine = old.Machine, TreeFill = old.TreeFill };
         _plan = _plan with { Application = old.Application with { SlowCallMax = TimeSpan.Zero, DatabaseCallers = 0 } };
         _plan = _plan with { Application = _plan.Application with { FileFaultPercent = 0, SlowWritePercent = 0, WriteTimeLimit = TimeSpan.Zero } };
+        _plan = _plan with { Application = _plan.Application with { ComesFromSmallDisks = old.Disk.CapacityBytes != long.MaxValue } };
         SnapshotPolicy quick = old.Node.Snapshots with { ChunkBytes = 32 << 10, WindowBytes = 64 << 10, BytesPerSecondMax = 0 };
 
         // These nodes have no pages. If the old cluster had pages, its memory budget did not count the values, so they would not fit in that budget here.
@@ -67,6 +72,7 @@ internal sealed class RestoredCluster
         var store = new OnceOnlyStore(backup.Of, _plan.TreeFill);
         IStateMachine machine = _world.Machine is not { } machineChecker ? store
             : new WatchedMachine(backup.Of, store, machineChecker, [.. machineChecker.All.Select(each => new WatchedReplica(backup.Of, each, each.Create()))]);
+        if (preformed?.Level > FeatureLevel.First) (machine as IMachineSetHolder)?.Set.OnMembers(preformed);
         _reference = new Applier(machine, _plan.Node.Sessions);
         foreach (Entry entry in backup.Entries) _ = _reference.Apply(entry, out _);
         _reference.Publish();

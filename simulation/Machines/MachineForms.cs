@@ -82,7 +82,7 @@ internal readonly record struct MachineForms
             EndsWithLastPiece = random.Chance(0.5),
             HasEmptyPieces = random.Chance(0.3),
             HasEmptyState = random.Chance(0.5),
-            VariesReplyLength = random.Chance(0.5) && run.Disk.CapacityBytes == long.MaxValue,
+            VariesReplyLength = random.Chance(0.5) && run.Disk.CapacityBytes == long.MaxValue && !plan.ComesFromSmallDisks,
             OmitsDigest = random.Chance(0.4),
             HasOptionalMembers = random.Chance(0.4) || isDurable,
             Style = (WriteStyle)random.Next(3),

@@ -13,6 +13,9 @@ internal readonly record struct ApplicationPlan(TimeSpan SlowCallMax, bool Hosts
     /// <summary>The first version of a <see cref="Machines.CustomMachine"/> that keeps its state in its own files, or zero if no version does.</summary>
     public int DurableFrom { get; init; }
 
+    /// <summary>Whether the cluster is restored from one with small disks, whose state machines gave no long replies. It must run the same code.</summary>
+    public bool ComesFromSmallDisks { get; init; }
+
     /// <summary>
     /// The chance, in percent, that a durable state machine's files are corrupted before a startup, and the chance that one of the process's writes to them
     /// fails.

@@ -14,6 +14,9 @@ namespace DEngine.Simulation.World;
 /// <summary>The cluster's membership, and the operator's actions on it.</summary>
 internal sealed partial class SimulatedWorld
 {
+    /// <summary>The first membership of a cluster that was formed before the run, or null if the cluster forms during the run.</summary>
+    public Membership? Preformed => _plan.IsForming ? null : _formed;
+
     /// <summary>
     /// Returns the membership that a node is started with. That is the initial configuration that every new data directory gets or, if the cluster was formed
     /// before the run, the membership that the node's log would contain.

@@ -81,7 +81,7 @@ internal sealed partial class SimulatedWorld
         ];
         _formed = new Membership(members, history: FormedHistory(), level: plan.InitialLevel);
         _configuredMembers = new Membership(members.Select(member => member with { Identity = default, Incarnation = default }), isInitial: true);
-        Checker = new SafetyChecker(plan.NodeCount, Branches, Commands, Exemptions, plan.IsForming ? null : _formed);
+        Checker = new SafetyChecker(plan.NodeCount, Branches, Commands, Exemptions, Preformed);
         Levels = new LevelChecker(Checker);
         WallClocks = new WallClocks(plan);
         Times = new TimeChecker(this, plan);
