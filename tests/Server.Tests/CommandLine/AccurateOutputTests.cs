@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using DEngine.Server.CommandLine;
+using DEngine.Server.Tests.FrontEnds;
 using DEngine.Server.Tests.Limits;
 using DEngine.Server.Tests.Processes;
 
@@ -55,7 +56,7 @@ public sealed class AccurateOutputTests
             using HttpResponseMessage ready = await http.GetAsync(new Uri($"http://{cluster.Addresses[0]}/readyz"));
             return (await ready.Content.ReadAsStringAsync()).Contains("no connection to node 2", StringComparison.Ordinal);
         });
-        await Assert.ThrowsAsync<NoLeaderException>(() => client.PutAsync("a", "2").AsTask());
+        Assert.Equal(ErrorCodes.NoLeader, (await Cases.WriteUntilAnsweredAsync(key => client.PutAsync(key, "2").AsTask())).Outcome);
     }
 
     [Fact]

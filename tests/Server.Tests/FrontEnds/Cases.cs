@@ -35,6 +35,27 @@ internal static class Cases
     /// <inheritdoc cref="OutcomeAsync(Task)"/>
     public static Task<string> OutcomeAsync<T>(this ValueTask<T> call) => call.AsTask().OutcomeAsync();
 
+    public static async Task<(string Key, string Outcome)> WriteFreshKeyAsync(Func<string, Task> write)
+    {
+        string key = Fresh();
+        return (key, await write(key).OutcomeAsync());
+    }
+
+    /// <summary>
+    /// Writes through a native client, and writes another key if the outcome is unknown. The client retries a rejected write until its timeout. If the node
+    /// has not answered the last retry by then, as happens on a busy machine, the client cannot know that it was rejected too.
+    /// </summary>
+    public static async Task<(string Key, string Outcome)> WriteUntilAnsweredAsync(Func<string, Task> write)
+    {
+        // The limit ensures that a node that never gives a definite answer fails the test, before it would step down as the leader.
+        const int WritesMax = 4;
+        for (int writes = 1; ; writes++)
+        {
+            (string Key, string Outcome) written = await WriteFreshKeyAsync(write);
+            if (written.Outcome != ErrorCodes.UnknownOutcome || writes == WritesMax) return written;
+        }
+    }
+
     /// <summary>The entries as "a=1 b=2", without their prefix.</summary>
     public static string Show(this IEnumerable<KeyValueEntry> entries, string prefix) =>
         string.Join(' ', entries.Select(entry => $"{entry.KeyText[prefix.Length..]}={entry.ValueText}"));

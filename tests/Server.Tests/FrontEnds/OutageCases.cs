@@ -78,9 +78,9 @@ public sealed class OutageCases
         await UntilServedAsync();
 
         await cluster.Nodes.StopNodeAsync(3 - left.NodeId);
-        (string Key, string Outcome)[] doubtful = await WriteAsync();
+        (string Key, string Outcome)[] doubtful = await WriteAsync(hasNoLeader: false);
         await RealCluster.UntilAsync(() => Task.FromResult(!left.IsLeader));
-        (string Key, string Outcome)[] rejected = await WriteAsync();
+        (string Key, string Outcome)[] rejected = await WriteAsync(hasNoLeader: true);
         EmbeddedEngine back = await cluster.Nodes.StartNodeAsync(3 - left.NodeId);
         await UntilServedAsync();
 
@@ -92,12 +92,11 @@ public sealed class OutageCases
         Task UntilServedAsync() =>
             Task.WhenAll(stores.Select(store => RealCluster.UntilAsync(async () => await store.PutAsync("served", "v").OutcomeAsync() == Ok)));
 
-        Task<(string, string)[]> WriteAsync() => Task.WhenAll(
+        Task<(string, string)[]> WriteAsync(bool hasNoLeader) => Task.WhenAll(
             from store in stores
             from isPlain in (bool[])[true, false]
-            select TryAsync(Fresh(), key => isPlain ? store.PutAsync(key, "v").AsTask() : store.CommitAsync(Txn.Do(Txn.Put(key, "v"))).AsTask()));
-
-        static async Task<(string, string)> TryAsync(string key, Func<string, Task> write) => (key, await write(key).OutcomeAsync());
+            let write = (Func<string, Task>)(key => isPlain ? store.PutAsync(key, "v").AsTask() : store.CommitAsync(Txn.Do(Txn.Put(key, "v"))).AsTask())
+            select hasNoLeader && store is DEngineClient ? WriteUntilAnsweredAsync(write) : WriteFreshKeyAsync(write));
     });
 
     [Fact]
