@@ -92,9 +92,12 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
         if (OverReference(name, figure, build) is not { } ratio) return null;
         Build reference = options.Builds.Reference;
         var comparison = new SampleComparison(ratio, OverReference(name, figure, reference.Twin()), LowerIsBetter: !Figure.IsRate(figure));
-        return (name, figure) is ("native-paced", Figure.P50Ms)
-            ? comparison with { Tolerance = PacedMedianRiseMsMax / Of(name, figure, reference)!.Value }
+        if ((name, figure) is ("native-paced", Figure.P50Ms)) return comparison with { Tolerance = ShareOf(PacedMedianRiseMsMax) };
+        return AcceptedCosts.Since(reference.Name, name, figure) is > 0 and var cost
+            ? comparison with { Tolerance = comparison.Tolerance + ShareOf(cost) }
             : comparison;
+
+        double ShareOf(double amount) => amount / Of(name, figure, reference)!.Value;
     }
 
     public bool IsDisturbed(Ratio ratio) => IsDisturbed(ratio.Ours) || (ratio.Theirs is not null && ContestOf(ratio.Ours) is null && IsDisturbed(ratio.Theirs));
