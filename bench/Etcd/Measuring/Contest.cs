@@ -30,7 +30,7 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
     /// </summary>
     private const int RequestsPerCallerMin = 10;
 
-    private const int FillCallers = 100, FillKeysPerTurn = 20_000;
+    private const int FillCallers = 100;
 
     /// <summary>The fraction of the warm-up that is used for a cluster that has already run another case, or whose only JIT is in its load generator.</summary>
     private const double ShortWarmUp = 0.3;
@@ -40,6 +40,9 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
         .ToDictionary(entrant => entrant.WorkGroup, entrant => RequestsAt(entrant.Load, perSecond: entrant.Load.IsLocal ? 100_000 : 300));
 
     private readonly Dictionary<Entrant, TimeSpan?> _pausedBefore = [];
+
+    /// <summary>The size of a turn that fills a cluster. Until their code is optimized, nodes can take half a minute for 20,000 of a service's orders.</summary>
+    private int FillKeysPerTurn => subject.Operation == LoadOperation.Order ? 2_000 : 20_000;
 
     private IEnumerable<LoadedCluster> Clusters => entrants.Select(entrant => entrant.Cluster).Distinct();
 
