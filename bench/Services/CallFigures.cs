@@ -36,6 +36,10 @@ internal sealed class CallFigures : ICallHandler<Charge, int>
         await using EmbeddedCluster cluster = await EmbeddedCluster.StartAsync(
             new EngineServices { StateMachines = { [Name] = () => new BillingService() }, Calls = { [Name] = handlers } }, cancellationToken);
         EmbeddedEngine leader = cluster.Engines[0];
+
+        // Wait until the handler runs. Calls that are made before that count as retries, of which an outage allows only ten per second.
+        await figures.BillAsync(leader, CallsPerCommand, cancellationToken);
+        await figures.WaitForCallsAsync(leader, cancellationToken);
         string[] rest = await Pairing.CompareAsync(
             $"idle CPU in ms per second, with {Waiting:N0} calls waiting for a bank that is down, relative to none", warmUps: 1, rounds: 3, Enumerable.Average,
             () => figures.MeasureIdleInOutageAsync(leader, cancellationToken), () => figures.MeasureIdleAsync(leader, cancellationToken), cancellationToken);
