@@ -70,6 +70,19 @@ internal sealed record Build(string Server)
         ],
     };
 
+    /// <summary>
+    /// Returns the build for the cluster in a directory. A new cluster does not form next to another cluster's archive, so each gets a folder of its own.
+    /// </summary>
+    public Build ForCluster(string directory) => this with
+    {
+        Variables =
+        [
+            .. Variables.Select(pair => pair.Key == "DENGINE__BACKUP__TO" && Directory.Exists(pair.Value)
+                ? KeyValuePair.Create(pair.Key, Directory.CreateDirectory(Path.Combine(pair.Value, Path.GetFileName(directory))).FullName)
+                : pair),
+        ],
+    };
+
     public void SetVariables(IDictionary<string, string?> environment)
     {
         foreach ((string variable, string value) in Variables.Reverse()) environment[variable] = value;

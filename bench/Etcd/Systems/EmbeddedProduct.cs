@@ -25,8 +25,11 @@ internal sealed class EmbeddedProduct(Build build, Api api) : Product
         _ => "",
     };
 
-    public override ServerProcess Start(BenchClusterLayout layout, int node) =>
-        Worker.Start(build, ServerCluster.WriteConfig(layout.Directory, layout.Endpoints, node, Settings), layout.Endpoints[node], hasShop: api == Api.Service);
+    public override ServerProcess Start(BenchClusterLayout layout, int node) => Worker.Start(
+        build.ForCluster(layout.Directory),
+        ServerCluster.WriteConfig(layout.Directory, layout.Endpoints, node, Settings),
+        layout.Endpoints[node],
+        hasShop: api == Api.Service);
 
     public override async Task<TimeSpan?> PauseTimeAsync(ServerProcess node, CancellationToken cancellationToken) =>
         (await node.AskAsync(new WorkerRequest(), cancellationToken)).PauseTime;

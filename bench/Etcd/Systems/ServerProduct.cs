@@ -7,8 +7,6 @@ namespace DEngine.Bench.Etcd.Systems;
 /// <summary>The <c>dengine</c> server.</summary>
 internal sealed class ServerProduct(Build build) : Product
 {
-    private const string ArchiveVariable = "DENGINE__BACKUP__TO";
-
     public override string Name => Tls is null ? "dengine" : RequiresAuthentication ? "dengine with TLS and authentication" : "dengine with TLS";
 
     public override Api Api => Tls is null ? Api.Native : Api.NativeTls;
@@ -53,11 +51,7 @@ internal sealed class ServerProduct(Build build) : Product
         // A killed runtime leaves its diagnostic socket and pipes in TMPDIR. Turning diagnostics off instead would shorten the startup that is being measured.
         var start = new ProcessStartInfo(build.Server, arguments) { Environment = { ["LOG_LEVEL"] = LogLevel, ["TMPDIR"] = directory } };
         if (HeapLimitMib is { } limit) start.Environment["DOTNET_GCHeapHardLimit"] = $"0x{(long)limit << 20:X}";
-        build.SetVariables(start.Environment);
-
-        // A new cluster does not form next to another cluster's archive, so each gets a folder of its own.
-        if (start.Environment.TryGetValue(ArchiveVariable, out string? archives) && Directory.Exists(archives))
-            start.Environment[ArchiveVariable] = Directory.CreateDirectory(Path.Combine(archives, Path.GetFileName(directory))).FullName;
+        build.ForCluster(directory).SetVariables(start.Environment);
         return start;
     }
 
