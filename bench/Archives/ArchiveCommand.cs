@@ -94,7 +94,6 @@ internal sealed record ArchiveCommand(string Program)
             rows.Add(measured.ToRow("the release", reference: null));
         }
 
-        rows.Add((await RestoreAsync(Program, FeatureLevel.Fourth, Span, cancellationToken)).ToRow("current build, unmerged files", reference));
         rows.Add((await RestoreAsync(Program, FeatureLevel.Newest, Span, cancellationToken)).ToRow("current build", reference));
         MarkdownTable.Write(["restored by", "hours", "files", "KiB", "calls", "seconds", "over the release's"], rows, textColumns: 1);
         Console.WriteLine();
