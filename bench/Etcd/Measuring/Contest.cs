@@ -41,7 +41,7 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
 
     private readonly Dictionary<Entrant, TimeSpan?> _pausedBefore = [];
 
-    /// <summary>The size of a turn that fills a cluster. Until their code is optimized, nodes can take half a minute for 20,000 of a service's orders.</summary>
+    /// <summary>The size of a turn that fills a cluster. Until their code is optimized, nodes can take half a minute for 20,000 orders.</summary>
     private int FillKeysPerTurn => subject.Operation == LoadOperation.Order ? 2_000 : 20_000;
 
     private IEnumerable<LoadedCluster> Clusters => entrants.Select(entrant => entrant.Cluster).Distinct();

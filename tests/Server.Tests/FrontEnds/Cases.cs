@@ -43,11 +43,11 @@ internal static class Cases
 
     /// <summary>
     /// Writes through a native client, and writes another key if the outcome is unknown. The client retries a rejected write until its timeout. If the node
-    /// has not answered the last retry by then, as happens on a busy machine, the client cannot know that it was rejected too.
+    /// has not responded to the last retry by then, as happens on a busy machine, the client cannot know that it was rejected too.
     /// </summary>
     public static async Task<(string Key, string Outcome)> WriteUntilAnsweredAsync(Func<string, Task> write)
     {
-        // The limit ensures that a node that never gives a definite answer fails the test, before it would step down as the leader.
+        // The limit ensures that a node that never gives a definite response fails the test, before it would step down as the leader.
         const int WritesMax = 4;
         for (int writes = 1; ; writes++)
         {
