@@ -1,8 +1,8 @@
 namespace DEngine.Bench.Etcd.Reporting;
 
 /// <summary>
-/// Lists the known increases of a figure since a release. The regression check adds them to its tolerance, and still reports any further increase. Each applies
-/// to one release only, so it does not weaken the check against a later one.
+/// Lists the known increases of a figure since a release. The regression check adds them to its usual tolerance. Each applies to one release only,
+/// so it does not weaken the check against a later one.
 /// </summary>
 internal static class AcceptedCosts
 {
