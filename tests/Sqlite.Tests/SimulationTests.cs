@@ -45,6 +45,22 @@ public sealed class SimulationTests
     }
 
     [Fact]
+    public void A_correct_database_passes_the_recovery_of_a_stopped_node() => MachineSimulation.OfDatabase(Todo, (_, _) => new Clear()).Replay("""
+        own-machine application, forming yes, pages 512
+        until n1 leads
+        wait 1s
+        c0 add count0 proposing $migrate%20{}%2041f1af5f
+        until c0 ok
+        c0 put k1 1 length 1500
+        until c0 ok
+        snapshot n1
+        wait 200ms
+        drill n1 Recover harming Nothing seed 1
+        expect run has DirectoryBackups 1
+        finish
+        """);
+
+    [Fact]
     public void A_handler_that_is_not_deterministic_fails_the_sweep() =>
         Assert.Contains("diverged", Fail(MachineSimulation.OfDatabase(Todo, (_, _) => new AddRandomItem())).Message, StringComparison.Ordinal);
 

@@ -145,8 +145,9 @@ internal sealed class OfflineTools(RunPlan plan, SimulatedNode node, MachineDisk
     private IStateMachine MachinesOver(IStateMachine? store, MachineDisk files) =>
         WatchedMachine.Unwatched(new OnceOnlyStore(node.Id, plan.TreeFill, store: store), node.Home.Machine, (checker, observer) =>
         {
-            IStateMachine machine = checker.Create();
-            if (checker.DurableFrom > 0) machine = new DurableMachine((CustomMachine)machine, files, checker.DurableFrom) { MayFail = static () => false };
+            // As on the simulated nodes, an application's own database gets no directories, because it cannot open simulated ones.
+            if (checker.DurableFrom == 0) return new NamedStateMachine(checker.Name, checker.Create(), observer);
+            var machine = new DurableMachine((CustomMachine)checker.Create(), files, checker.DurableFrom) { MayFail = static () => false };
             return new NamedStateMachine(checker.Name, machine, observer).WithDirectories(files.Open(checker.Name, new DeterministicRandom(1)));
         });
 }
