@@ -11,14 +11,15 @@ public sealed class CorruptedStartupPropertyTests
     public void A_node_that_starts_on_a_corrupted_directory_has_all_its_data_or_knows_that_it_lacks_some()
     {
         int count = 0;
-        Seeds.ForEach(8, seed =>
+        IEnumerable<RunPlan> plans = Enumerable.Range(1, int.MaxValue).Select(seed => RunPlan.Draw((ulong)seed)).Where(plan => plan.Machine is null);
+        foreach (RunPlan plan in plans.Take(Seeds.AtLeast(8)))
         {
-            RunPlan plan = RunPlan.Draw(seed) with { Machine = null };
             var copies = new CorruptedCopies(plan);
             RunResult result = Simulator.Run(plan, new RunOptions { Watcher = copies });
-            Assert.True(result.Verdict != RunVerdict.Violation, result.Reason);
+            Assert.True(result.Verdict != RunVerdict.Violation, $"Seed {plan.Seed} fails: {result.Reason}");
             count += copies.Count;
-        });
+        }
+
         Assert.InRange(count, 40, int.MaxValue);
     }
 }
