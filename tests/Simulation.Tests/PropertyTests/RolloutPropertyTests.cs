@@ -5,7 +5,7 @@ namespace DEngine.Simulation.Tests.PropertyTests;
 
 /// <summary>
 /// Stops, kills and updates the nodes of a loaded cluster at random, with builds whose handlers differ. No acknowledged deposit changes, and running one of the
-/// builds on all nodes ends every halt (U18). <see cref="BankCluster"/> compares each node with what the caller was told.
+/// builds on all nodes ends every halt but one, which needs an adoption (U18). <see cref="BankCluster"/> compares each node with what the caller was told.
 /// </summary>
 public sealed class RolloutPropertyTests
 {
@@ -58,6 +58,12 @@ public sealed class RolloutPropertyTests
 
         cluster.Run(steps: 3000);
         if (Array.TrueForAll(cluster.Nodes, node => cluster[node].Outage is not null)) reached.Add(Situation.HaltOfAllNodes);
+        if (cluster.IsTiedOverAbandonedDeposit)
+        {
+            cluster.Adopt(dice.Below(voters));
+            cluster.Run(steps: 3000);
+        }
+
         foreach (BankCode build in builds)
         {
             if (Array.TrueForAll(cluster.Nodes, node => cluster[node].Outage is null)) break;

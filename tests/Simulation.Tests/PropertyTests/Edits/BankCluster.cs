@@ -38,6 +38,7 @@ internal sealed class BankCluster : IDisposable
     private readonly BankCode[] _codes;
     private (BankProcess Process, long Term, int Amount)? _pending;
     private int _deposits;
+    private bool _hasAbandonedDeposit;
     private TimeSpan _now;
 
     /// <summary>Starts the voters that store data, and a witness if there is one. Then it makes a first deposit.</summary>
@@ -74,6 +75,14 @@ internal sealed class BankCluster : IDisposable
 
     public int Leader => Array.FindIndex(_processes, process => process is { Node.Raft.IsLeader: true });
 
+    /// <summary>
+    /// Whether a stopping leader has left a deposit uncommitted, and the replicas have no majority, but differ only in unacknowledged deposits.
+    /// </summary>
+    public bool IsTiedOverAbandonedDeposit => _hasAbandonedDeposit
+        && Array.TrueForAll(Nodes, node => ReplicaOf(this[node]) is { IsRunning: true, IsDisputed: true, IsProvisional: false }
+            && !BankCode.StateOf(this[node].Service).Postings.Except(BankCode.StateOf(this[0].Service).Postings)
+                .Select(BankStatements.DepositOf).Any(_acknowledged.Contains));
+
     public BankProcess this[int node] => _processes[node]!;
 
     /// <summary>Returns the code that a node runs, or has run last.</summary>
@@ -109,7 +118,7 @@ internal sealed class BankCluster : IDisposable
     public void SaveAndStop(int node)
     {
         Run(steps: 600);
-        this[node].Node.Machines!.Set.Find(BankProcess.ServiceName)!.WantsSnapshot = true;
+        ReplicaOf(this[node]).WantsSnapshot = true;
         RunUntil(() => !this[node].Node.Machines!.WantsSnapshot);
         Stop(node);
     }
@@ -125,7 +134,7 @@ internal sealed class BankCluster : IDisposable
 
     public void Adopt(int node)
     {
-        RunUntil(() => this[node].Node.Machines!.Set.Find(BankProcess.ServiceName)!.Record.Halts.Count > 0);
+        RunUntil(() => ReplicaOf(this[node]) is { Record.Halts.Count: > 0 } or { IsDisputed: true });
         this[node].SubmitCommand(CommandBuffer.Copy(new MachineControl.Adopt(BankProcess.ServiceName, this[node].Node.Id).ToBytes()), _now);
     }
 
@@ -175,6 +184,7 @@ internal sealed class BankCluster : IDisposable
                 process.Step(_now);
                 Halts.AddRange(process.Events.OfType<MachineHalted>());
                 process.Events.Clear();
+                _hasAbandonedDeposit |= ReplicaOf(process).UnseenTerm is not null;
                 CheckDivergence(process);
                 while (process.Outbox.TryDequeue(out var sent))
                 {
@@ -189,6 +199,8 @@ internal sealed class BankCluster : IDisposable
     {
         foreach (SimulatedDisk disk in _disks) disk.Dispose();
     }
+
+    private static Replica ReplicaOf(BankProcess process) => process.Node.Machines!.Set.Find(BankProcess.ServiceName)!;
 
     private static CommandBuffer Encode(int amount, BankCode code) => code.IsDurable
         ? CommandBuffer.Copy([.. NamePrefix.Of(BankProcess.ServiceName), .. BitConverter.GetBytes(amount)])
@@ -214,7 +226,7 @@ internal sealed class BankCluster : IDisposable
 
     private void CheckDivergence(BankProcess process)
     {
-        bool isServing = Leader >= 0 && process.Node.Machines!.Set.Find(BankProcess.ServiceName) is { IsRunning: true, IsDisputed: false };
+        bool isServing = Leader >= 0 && ReplicaOf(process) is { IsRunning: true, IsDisputed: false };
         int rewritten = isServing ? _statements.FindRewritten(BankCode.StateOf(process.Service).Postings) : 0;
         if (rewritten == 0) _divergedAt.Remove(process);
         else if (!_divergedAt.TryAdd(process, _now) && _now - _divergedAt[process] > UncomparedLimit)
