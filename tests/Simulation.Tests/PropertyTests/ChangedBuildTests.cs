@@ -1,5 +1,4 @@
 using DEngine.Core.StateMachine.Control;
-using DEngine.Core.StateMachine.Replicas;
 using DEngine.Simulation.Tests.PropertyTests.Edits;
 using DEngine.Tests.Shared;
 
@@ -169,13 +168,13 @@ public sealed class ChangedBuildTests
 
         // The first deposit must be in every snapshot before the fees differ.
         cluster.Run(steps: 1000);
-        foreach (int node in cluster.Nodes) ReplicaOn(cluster, node).WantsSnapshot = true;
+        foreach (int node in cluster.Nodes) cluster[node].Replica.WantsSnapshot = true;
         cluster.Run(steps: 2000);
         foreach (int node in cluster.Nodes) Restart(cluster, node, First with { Fee = node, IsFeeLocal = true });
         cluster.Deposit();
         int fee = cluster.CodeOf(cluster.Leader).Fee;
         cluster.Run(steps: 1000);
-        Assert.All(cluster.Nodes, node => Assert.True(ReplicaOn(cluster, node).IsDisputed));
+        Assert.All(cluster.Nodes, node => Assert.True(cluster[node].Replica.IsDisputed));
 
         if (isConcurrent) cluster.Stop(cluster.Nodes);
         foreach (int node in cluster.Nodes)
@@ -202,9 +201,9 @@ public sealed class ChangedBuildTests
             // The time for hashing this size is far above the limit of the wait below.
             cluster.GuardUntil(() =>
             {
-                foreach (int node in cluster.Nodes) ReplicaOn(cluster, node).Code!.Bytes = 1 << 30;
+                foreach (int node in cluster.Nodes) cluster[node].Replica.Code!.Bytes = 1 << 30;
                 return cluster.Halts.Count > 0 || Array.TrueForAll(cluster.Nodes, node => cluster[node].Outage is null
-                    && ReplicaOn(cluster, node).LoggedBuild == ReplicaOn(cluster, node).Code!.Build);
+                    && cluster[node].Replica.LoggedBuild == cluster[node].Replica.Code!.Build);
             });
             if (cluster.Halts.Count > 0) waits++;
         });
@@ -308,8 +307,6 @@ public sealed class ChangedBuildTests
         cluster.IsCut = static (_, _) => false;
         return leader;
     }
-
-    private static Replica ReplicaOn(BankCluster cluster, int node) => cluster[node].Node.Machines!.Set.Find(BankProcess.ServiceName)!;
 
     private static void Restart(BankCluster cluster, int node, BankCode release)
     {

@@ -89,7 +89,7 @@ public sealed class MixedBuildTests
     public void An_updated_follower_gives_no_backup_until_its_results_are_confirmed() => Check(voters: 3, First, (cluster, _) =>
     {
         int leader = cluster.Leader, follower = (leader + 1) % 3;
-        string? ProblemOf(int node) => cluster[node].Node.Machines!.Set.Find(BankProcess.ServiceName)!.BackupProblem;
+        string? ProblemOf(int node) => cluster[node].Replica.BackupProblem;
         Update(cluster, follower, First with { UnrelatedEdits = 1 });
         cluster.Deposit();
 

@@ -79,7 +79,7 @@ internal sealed class BankCluster : IDisposable
     /// Whether a stopping leader has left a deposit uncommitted, and the replicas have no majority, but differ only in unacknowledged deposits.
     /// </summary>
     public bool IsTiedOverAbandonedDeposit => _hasAbandonedDeposit
-        && Array.TrueForAll(Nodes, node => ReplicaOf(this[node]) is { IsRunning: true, IsDisputed: true, IsProvisional: false }
+        && Array.TrueForAll(Nodes, node => this[node].Replica is { IsRunning: true, IsDisputed: true, IsProvisional: false }
             && !BankCode.StateOf(this[node].Service).Postings.Except(BankCode.StateOf(this[0].Service).Postings)
                 .Select(BankStatements.DepositOf).Any(_acknowledged.Contains));
 
@@ -118,7 +118,7 @@ internal sealed class BankCluster : IDisposable
     public void SaveAndStop(int node)
     {
         Run(steps: 600);
-        ReplicaOf(this[node]).WantsSnapshot = true;
+        this[node].Replica.WantsSnapshot = true;
         RunUntil(() => !this[node].Node.Machines!.WantsSnapshot);
         Stop(node);
     }
@@ -134,7 +134,7 @@ internal sealed class BankCluster : IDisposable
 
     public void Adopt(int node)
     {
-        RunUntil(() => ReplicaOf(this[node]) is { Record.Halts.Count: > 0 } or { IsDisputed: true });
+        RunUntil(() => this[node].Replica is { Record.Halts.Count: > 0 } or { IsDisputed: true });
         this[node].SubmitCommand(CommandBuffer.Copy(new MachineControl.Adopt(BankProcess.ServiceName, this[node].Node.Id).ToBytes()), _now);
     }
 
@@ -184,7 +184,7 @@ internal sealed class BankCluster : IDisposable
                 process.Step(_now);
                 Halts.AddRange(process.Events.OfType<MachineHalted>());
                 process.Events.Clear();
-                _hasAbandonedDeposit |= ReplicaOf(process).UnseenTerm is not null;
+                _hasAbandonedDeposit |= process.Replica.UnseenTerm is not null;
                 CheckDivergence(process);
                 while (process.Outbox.TryDequeue(out var sent))
                 {
@@ -199,8 +199,6 @@ internal sealed class BankCluster : IDisposable
     {
         foreach (SimulatedDisk disk in _disks) disk.Dispose();
     }
-
-    private static Replica ReplicaOf(BankProcess process) => process.Node.Machines!.Set.Find(BankProcess.ServiceName)!;
 
     private static CommandBuffer Encode(int amount, BankCode code) => code.IsDurable
         ? CommandBuffer.Copy([.. NamePrefix.Of(BankProcess.ServiceName), .. BitConverter.GetBytes(amount)])
@@ -226,7 +224,7 @@ internal sealed class BankCluster : IDisposable
 
     private void CheckDivergence(BankProcess process)
     {
-        bool isServing = Leader >= 0 && ReplicaOf(process) is { IsRunning: true, IsDisputed: false };
+        bool isServing = Leader >= 0 && process.Replica is { IsRunning: true, IsDisputed: false };
         int rewritten = isServing ? _statements.FindRewritten(BankCode.StateOf(process.Service).Postings) : 0;
         if (rewritten == 0) _divergedAt.Remove(process);
         else if (!_divergedAt.TryAdd(process, _now) && _now - _divergedAt[process] > UncomparedLimit)

@@ -8,6 +8,7 @@ using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
@@ -87,14 +88,16 @@ internal sealed class BankProcess : INetwork, IPersistence, ISnapshotPort, IRepl
     /// <summary>The response to the latest read, or null if it has not arrived.</summary>
     public ReadStatus? ReadResponse { get; private set; }
 
+    public Replica Replica => Node.Machines!.Set.Find(ServiceName)!;
+
     /// <summary>The error that callers of the service get, or null if the service is available.</summary>
-    public string? Outage => Node.Machines!.Set.Find(ServiceName)!.Outage;
+    public string? Outage => Replica.Outage;
 
     /// <summary>The index up to which the log has a hash of the service's replies.</summary>
-    public long ComparedIndex => Node.Machines!.Set.Find(ServiceName)!.Record.Comparison.AgreedIndex;
+    public long ComparedIndex => Replica.Record.Comparison.AgreedIndex;
 
     /// <summary>Why the service has halted, or null if it runs or is catching up.</summary>
-    public MachineFault? Fault => Node.Machines!.Set.Find(ServiceName)!.Fault;
+    public MachineFault? Fault => Replica.Fault;
 
     /// <summary>Tests whether a peer's process is running.</summary>
     public Predicate<NodeId> IsUp { get; set; } = static _ => true;

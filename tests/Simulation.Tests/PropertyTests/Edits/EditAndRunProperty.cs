@@ -101,7 +101,7 @@ internal sealed class EditAndRunProperty(TestDice dice, HashSet<EditSituation> r
         if (!_model.MayHalt(_code.Fee))
         {
             // Follow the advice for an edit that does not affect existing commands.
-            RunUntil(() => First.Node.Machines!.Set.Find(BankProcess.ServiceName)!.Record.Halts.Count > 0);
+            RunUntil(() => First.Replica.Record.Halts.Count > 0);
             Execute(CommandBuffer.Copy(new MachineControl.Adopt(BankProcess.ServiceName, First.Node.Id).ToBytes()));
             RunUntil(() => First.Outage is null);
             _model.CheckRestart(BankCode.StateOf(First.Service), _code.Fee, _now);
