@@ -258,15 +258,19 @@ public sealed class PeerNetworkTests
 
     internal static async Task<int> CountUntilClosedAsync(Socket socket)
     {
+        using var deadline = new CancellationTokenSource(TestWait.Long);
+        byte[] buffer = new byte[100];
+        int total = 0;
         try
         {
-            return await socket.ReceiveAsync(new byte[100]).WaitAsync(TestWait.Long);
+            while (await socket.ReceiveAsync(buffer, deadline.Token) is > 0 and var count) total += count;
         }
         catch (SocketException)
         {
             // A reset also counts as closed.
-            return 0;
         }
+
+        return total;
     }
 
     private static async Task<byte[]> ReceiveAsync(Socket socket, int count)

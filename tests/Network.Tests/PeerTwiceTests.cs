@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using DEngine.Connection;
 using DEngine.Network.Clients;
+using DEngine.Network.Peers;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Frames;
@@ -33,7 +34,7 @@ public sealed class PeerTwiceTests
             Observer = observer,
             OnFatal = alone.Fatal.Enqueue,
             OnPeerSeen = (_, _) => { },
-        }, new TransportOptions());
+        }, new TransportOptions { ReceiptInterval = TimeSpan.FromMilliseconds(5) });
         port.Start();
 
         var member = new DirectoryStamp(new NodeIdentity(7), new Incarnation(6, 60), default, new PastLives(50));
@@ -44,9 +45,20 @@ public sealed class PeerTwiceTests
 
         // When the member itself dials again, its previous connection is closed, and the copy's is not.
         using Socket again = await HandshakeAsync(number, member);
-        Assert.Equal(0, await PeerNetworkTests.CountUntilClosedAsync(first));
+        await PeerNetworkTests.CountUntilClosedAsync(first);
         await TestWait.UntilAsync(() => port.Connections == 2);
-        Assert.False(copy.Poll(0, SelectMode.SelectRead) || again.Poll(0, SelectMode.SelectRead));
+        await AssertOpenAsync(copy).WaitAsync(TestWait.Long);
+        await AssertOpenAsync(again).WaitAsync(TestWait.Long);
+    }
+
+    /// <summary>Sends one byte and waits for its receipt. Reading throws if the node has closed the connection.</summary>
+    private static async Task AssertOpenAsync(Socket socket)
+    {
+        await using var stream = new NetworkStream(socket, ownsSocket: false);
+        await stream.WriteAsync(new byte[1]);
+        byte[] receipt = new byte[Receipt.Bytes];
+        do await stream.ReadExactlyAsync(receipt);
+        while (Receipt.Read(receipt).ReceivedBytes == 0);
     }
 
     private static async Task<Socket> HandshakeAsync(int port, DirectoryStamp stamp)
