@@ -385,7 +385,7 @@ internal sealed partial class SimulatedWorld
         catch (IOException failure)
         {
             bool wasInjected = node.Faults.Fired is not null;
-            if (!wasInjected) node.CreateStartupChecker().OnRejected(failure.Message, node.Durable.StableEntries);
+            if (!wasInjected) node.CheckFailedStartup(failure);
             node.IsBroken = !wasInjected;
             EndProcess(node, Unsynced.Stays, node.DownTime());
         }

@@ -133,6 +133,16 @@ internal sealed partial class SimulatedNode
 
     public StartupChecker CreateStartupChecker() => new(Id, ReadTruth(Disk), _truth.Corruption, IsOnlyNode);
 
+    /// <summary>
+    /// Checks that a failed startup is justified. A node without peers replays its log as it starts, and cannot pass an entry that reads a lost value. A trial
+    /// startup, which replays nothing, then checks the rest.
+    /// </summary>
+    public void CheckFailedStartup(IOException failure)
+    {
+        if (failure is StorageDamagedException && IsOnlyNode && HasCorruptedPage) _ = TryStart();
+        else CreateStartupChecker().OnRejected(failure.Message, Durable.StableEntries);
+    }
+
     private bool IsBeyondRepair(long page) => Disk.Shown().Contains(PageName.Of(page))
         && (Faults.Sectors.AnyInRange(PageName.Of(page)) || Disk.FlipsOf(PageName.Of(page)).Values.Sum(bits => BitOperations.PopCount(bits)) > 1);
 
