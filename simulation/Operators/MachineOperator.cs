@@ -68,7 +68,9 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
         bool isHelpless = record.Comparison.DisputedIndex > 0
             || Array.Exists(members, node => ReplicaOn(node)!.WantsPeerState
                 && !Array.Exists(members, other => ReplicaOn(other)!.MayOffer && IsLinked(node, other)));
-        _needsAdoptionSince = isHelpless ? _needsAdoptionSince ?? now : null;
+
+        // An adoption would end a pending cancellation, so the command would run again instead of being skipped.
+        _needsAdoptionSince = isHelpless && record.Cancellation is null ? _needsAdoptionSince ?? now : null;
         if (now - _needsAdoptionSince > 6 * _pause && members.Length > 0)
         {
             (_needsAdoptionSince, HasOverruled) = (null, true);
