@@ -31,13 +31,17 @@ internal sealed class TransactionLivenessChecker(SimulatedWorld world, Transacti
         Compete("after the holder has died", holderDies: true);
     }
 
-    /// <summary>Waits until no caller is busy, apart from those in a frozen process, and the lock is free.</summary>
+    /// <summary>Waits until no caller is busy, apart from those that <see cref="MayWaitForever"/>, and the lock is free.</summary>
     public void AwaitQuiet() => Await(() =>
-        workload.Hosts.FirstOrDefault(host => host.Node.IsResponsiveAt(world.Queue.Now) && host.Callers.Any(caller => caller.IsBusy)) is { } busy
+        workload.Hosts.FirstOrDefault(host => !MayWaitForever(host) && host.Callers.Any(caller => caller.IsBusy)) is { } busy
             ? $"LIVE a transaction or write on {busy.Node.Id} does not end"
             : Array.Find(Serving, host => host.Coordinator.View.Lock.Holder is not null) is { } held
                 ? $"LIVE the write lock stays held: {held.Coordinator.View.Lock.Holder}"
                 : null);
+
+    /// <summary>A write has no timeout while its replica works toward it. A node that gets no more entries never learns that an endless one is canceled.</summary>
+    private bool MayWaitForever(TransactionHost host) =>
+        !host.Node.IsResponsiveAt(world.Queue.Now) || (host.Node.DatabaseThread?.EndlessIndex is not null && !Serving.Contains(host));
 
     private void Await(Func<string?> findPending) => deadline.Await(() => Settlement.FindUnserved(world) ?? findPending());
 
