@@ -193,6 +193,10 @@ internal sealed partial class SimulatedNode
             : file == DirectoryIdentity.FileName ? PastCorruption.Files : PastCorruption.Snapshot;
         bool isGone = corruptionKind == PastCorruption.Copy
             || (bytes == 0 && corruptionKind == PastCorruption.Log && (Segments().Length == 1 || file != Segments()[^1]));
+
+        // A header ends in zeros, so an interrupted startup that extends the file restores it. If the vote copy shows no record either, nothing is left to
+        // tell a lost drop record from lost earlier segments.
+        isGone |= corruptionKind == PastCorruption.Log && end == SegmentHeader.Bytes && Segments().Length == 1 && file != SegmentName.Of(1);
         _truth = _truth with { Corruption = _truth.Corruption | corruptionKind | (isGone ? PastCorruption.Files : 0) };
         if (bytes == 0) Disk.Lose(file);
         else Disk.Truncate(file, Math.Max(0, end - bytes));
