@@ -25,7 +25,7 @@ namespace DEngine.Simulation.Machines.Durable;
 internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedNode node)
 {
     private readonly RandomStreams _streams = new(plan.Seed);
-    private readonly List<DurableMachine> _machines = [];
+    private readonly List<(string Name, DurableMachine Machine)> _machines = [];
 
     public MachineDisk Disk { get; set; } = new();
 
@@ -41,7 +41,9 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
     /// <summary>Called when the process starts, before its state machines are created.</summary>
     public void OnStarting()
     {
-        bool hasDigests = _machines.Count > 0 && _machines.TrueForAll(static machine => machine.StateDigest != 0);
+        // After a rollback, a directory may belong to a state machine that was not durable in the previous process.
+        bool hasDigests = _machines.TrueForAll(static each => each.Machine.StateDigest != 0)
+            && !Disk.Directories.Except(_machines.SelectMany(each => Disk.DirectoriesOf(each.Name))).Any();
         _machines.Clear();
         DeterministicRandom random = _streams.Of(Concern.MachineFiles, node.Position, node.IncarnationNumber);
         if (random.Chance(FaultChance()) && Disk.Directories.Length > 0 && world.Model.PermitsFileFault(node))
@@ -67,14 +69,14 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
         durable.Opened = () => world.Contents.Add(Quantity.OpenedMachineFiles);
         durable.MayFail = () => node.Node is { Machines.Set.IsIsolating: true };
         durable.MayLoseFiles = () => world.Model.PermitsFileFault(node);
-        _machines.Add(durable);
+        _machines.Add((machineChecker.Name, durable));
         DeterministicRandom random = _streams.Of(Concern.MachineFiles, (_machines.Count * 100) + node.Position, node.IncarnationNumber);
         if (random.Chance(2 * FaultChance())) durable.ArmFailure(ref random);
         return (durable, Disk.Open(machineChecker.Name, new DeterministicRandom(random.NextUInt64()), () => random.Chance(2 * FaultChance())));
     }
 
     /// <summary>Cancels the write failures that have not happened yet.</summary>
-    public void Disarm() => _machines.ForEach(static machine => machine.Disarm());
+    public void Disarm() => _machines.ForEach(static each => each.Machine.Disarm());
 
     public void Crash(Unsynced unsynced)
     {
