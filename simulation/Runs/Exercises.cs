@@ -71,6 +71,9 @@ internal sealed class Exercises(SimulatedWorld world, RunPlan plan)
             world.Nodes[leader].TransferLeadership(target.Id);
             return world.RunUntil(world.Queue.Now + (Timeout * 2), () => target.IsLeader) ? null : $"LIVE {target.Id} was chosen to lead, but does not";
         });
+
+        // The simulator drops the responses of a diverged node, so no read can succeed if all running nodes have copied a wrong state.
+        if (world.Exemptions.DivergedStates.ExemptsUndecided()) return;
         foreach (SimulatedClient client in world.Clients) client.SetGoal(1, readsOnly: true);
         deadline.Await(() => Settlement.FindUnserved(world) is null ? null : "LIVE there are no writes, and reads get no response");
     }
