@@ -64,7 +64,8 @@ internal sealed class FaultModel(SimulatedWorld world, RunPlan plan)
             return "no voter stores the last entries that a witness has seen";
 
         bool IsCurrent(SimulatedNode node) => node.Durable.Holds(world.States.Last);
-        if (Nodes.Any(node => node.HasCorruptedPage) && !voters.Any(node => IsCurrent(node) && !node.HasLostValue))
+        bool mayLackValues = Nodes.Any(node => node.HasCorruptedPage) || (harmed.Length > 0 && plan.Pages.PageBytes > 0);
+        if (mayLackValues && !voters.Any(node => IsCurrent(node) && !node.HasLostValue))
             return "no up-to-date voter has an intact copy of the values";
         if (!plan.Application.HasDurableMachine) return null;
         if (!copies.Any(node => IsCurrent(node) && HasIntactState(node))) return "no up-to-date member has intact files for a durable state machine";
@@ -79,6 +80,10 @@ internal sealed class FaultModel(SimulatedWorld world, RunPlan plan)
 
         // A single intact copy could fall behind later. In a quorum of intact copies, one is always up to date.
         if (plan.Pages.PageBytes > 0 && !world.IsQuorumOfAll(node => !harmed.Contains(node) && HasIntactState(node))) return false;
+
+        // A later power loss under MemFirst can leave a witness ahead of the remaining voters.
+        if (mayBeLost && plan is { Disk.Flush: not null, Witnesses: > 0 } && !world.IsQuorumOfAll(node => !harmed.Contains(node) && !node.IsWitness))
+            return false;
 
         // The leader may promote a learner before it finds out.
         Membership members = world.Members;
