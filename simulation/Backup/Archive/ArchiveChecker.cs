@@ -2,6 +2,7 @@ using DEngine.Core.Archive;
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
 using DEngine.Protocol.Archive;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
@@ -135,6 +136,10 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         }
 
         (long, long) claim = (running.Archive!.RestorableIndex, running.AppliedIndex);
+
+        // After an accepted loss, the age may begin again.
+        if (raft.MembershipAt(running.AppliedIndex).History is var history && history != seen.History) seen.AppliedAt.Clear();
+        seen.History = history;
         while (seen.AppliedAt.Count < running.AppliedIndex) seen.AppliedAt.Add(node.Now);
         if (claim != seen.Claim && !node.IsWitness) CheckClaim(node, running.Archive, seen);
         seen.Claim = claim;
@@ -270,6 +275,8 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
 
         /// <summary>The time, by the node's own clock, at which it applied or restored each entry, starting with the first entry.</summary>
         public List<TimeSpan> AppliedAt { get; } = [];
+
+        public HistoryId History { get; set; }
 
         public (long RestorableIndex, long AppliedIndex) Claim { get; set; }
 
