@@ -146,10 +146,13 @@ internal sealed partial class SimulatedNode : IPassPort
         _host.Caller?.Ages.OnPass(began);
         _lateness!.OnPass(Home.Machine is { MayRunTimersAndCalls: true } ? OwnReplica : null, id => _host.Caller?.HasOutcome(id) == true, now);
         if (IsWitness && Running.AppliedIndex > applied) _world.Contents.Add(Quantity.WitnessPasses);
+        if (_applicationClock is { } clock) BusyUntil = _world.Queue.Now + clock.TakeSlowTime();
+
+        // A slow check of a command is work, even if it ends in a rejection that no port sees. The writes behind it then wait for another pass.
+        if (_applicationClock is not null && BusyUntil > _world.Queue.Now) _world.Passes.OnEffect(Position);
         _world.Passes.OnPass(Position, Running, applied, now);
         _world.Limits.OnPass(Running);
         Home.Rounds.OnPass(Position, Running, began);
-        if (_applicationClock is { } clock) BusyUntil = _world.Queue.Now + clock.TakeSlowTime();
         ScheduleWake();
         CheckWakefulness();
     }
