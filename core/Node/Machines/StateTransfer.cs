@@ -69,7 +69,10 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
     public void OnChunk(NodeId from, in StateChunk chunk, ReadOnlySpan<byte> bytes, TimeSpan now)
     {
         if (_fetch is not { Appending: null } fetch || from != fetch.Source) return;
-        fetch.LastContactAt = LastChunkAt = now;
+        LastChunkAt = now;
+
+        // Once an image has begun, only usable chunks keep the fetch alive. A source that has restarted may offer an older state, or none, indefinitely.
+        if (fetch.Image is null) fetch.LastContactAt = now;
 
         // The source is still serializing its state.
         if (chunk.Last.Index == 0) fetch.AdvancedAt = now;
@@ -77,6 +80,7 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
 
         // The state includes entries that this log does not have, for example after an accepted data loss.
         if (chunk.Last.Index <= raft.CommitIndex && raft.Log.TryTermAt(chunk.Last.Index, out long term) && term != chunk.Last.Term) return;
+        fetch.LastContactAt = now;
         if (chunk.Last.Index != fetch.Image?.Index)
         {
             // The protocol does not carry the size, so it is estimated. A transfer that cannot fit should fail without filling the disk first.
