@@ -368,7 +368,7 @@ internal sealed partial class SimulatedWorld
         {
             EndProcess(node, Unsynced.Stays, node.DownTime());
         }
-        catch (DiskFullException)
+        catch (IOException full) when (full is DiskFullException || full.InnerException is DiskFullException)
         {
             // A disk that is too small does not heal. Without a pause, the node would restart endlessly at the same instant.
             EndProcess(node, Unsynced.Stays, _plan.Node.Raft.ElectionTimeoutMin, staysDownWhenSettled: true);
