@@ -25,7 +25,8 @@ internal static class SettledClusterChecker
         if (Array.Exists(world.Nodes.ToArray(), node => node is { Node: not null, HasDiverged: true })) return "";
         SimulatedNode leader = world.Nodes[position];
         SimulatedNode[] asked = Array.FindAll(world.Nodes.ToArray(), node => IsServing(world, node, leader));
-        int[] failedBefore = Array.ConvertAll(asked, node => node.OwnRequestsFailed);
+        (int Failed, int Unknown)[] before = Array.ConvertAll(asked, node => (node.OwnRequestsFailed, node.OwnWritesUnknown));
+        long refusedBefore = leader.Node!.RefusedWrites;
         (TimeSpan start, long term, long committed) = (world.Queue.Now, world.HighestTerm(), world.States.LastIndex);
         foreach (SimulatedNode node in asked)
         {
@@ -37,13 +38,17 @@ internal static class SettledClusterChecker
 
         // On slow disks or links, a request may time out later, and its write may cause an election.
         world.RunUntil(start + (plan.Node.ForwardTimeout / 4));
-        if (world.HighestTerm() == term && leader.IsLeader && asked.Where((node, i) => node.OwnRequestsFailed > failedBefore[i]).FirstOrDefault() is { } failed)
+        if (world.HighestTerm() == term && leader.IsLeader && asked.Where(HasFailed).FirstOrDefault() is { } failed)
             return $"REST a request fails at {failed.Id}, although the cluster has settled and {leader.Id} leads";
 
         world.RunUntil(start + (plan.Node.Raft.ElectionTimeoutMax * Timeouts));
         long added = world.States.LastIndex - committed - asked.Length;
         world.Contents.RecordMax(Quantity.UnexplainedEntries, added);
         return added > OwnEntriesMax ? $"REST the log of a settled cluster has grown by {added} entries in {Timeouts} election timeouts" : "";
+
+        // A leader that refuses a forwarded write bars the sender's earlier ones too. If the refused write has overtaken one, that outcome is unknown (X4).
+        bool HasFailed(SimulatedNode node, int i) =>
+            node.OwnRequestsFailed - before[i].Failed > (leader.Node!.RefusedWrites > refusedBefore ? node.OwnWritesUnknown - before[i].Unknown : 0);
     }
 
     public static bool IsServing(SimulatedWorld world, SimulatedNode node, SimulatedNode leader) =>

@@ -86,6 +86,9 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     /// <summary>How many of the reads and writes that the simulator submitted directly have found no leader, or have an unknown outcome.</summary>
     public int OwnRequestsFailed { get; private set; }
 
+    /// <summary>How many of <see cref="OwnRequestsFailed"/> were writes with an unknown outcome.</summary>
+    public int OwnWritesUnknown { get; private set; }
+
     public InputPlan Inputs => _plan.Workload.Inputs;
 
     private SimulatedFrontEnd FrontEnd => field ??= new SimulatedFrontEnd(_plan);
@@ -438,6 +441,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         CountEffect();
         _pendingHostTokens.Remove(token);
         if (token == NoClientToken && status is CommandStatus.NoLeader or CommandStatus.Unknown) OwnRequestsFailed++;
+        if (token == NoClientToken && status == CommandStatus.Unknown) OwnWritesUnknown++;
 
         // Evicted keys expire by the leader's time, so this replica's count does not show whether they were too many.
         bool areKeysFull = OwnReplica?.Code?.Service is { Applied.Keys: var keys, KeyBounds: var bounds }
