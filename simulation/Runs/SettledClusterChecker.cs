@@ -26,7 +26,7 @@ internal static class SettledClusterChecker
         SimulatedNode leader = world.Nodes[position];
         SimulatedNode[] asked = Array.FindAll(world.Nodes.ToArray(), node => IsServing(world, node, leader));
         (int Failed, int Unknown)[] before = Array.ConvertAll(asked, node => (node.OwnRequestsFailed, node.OwnWritesUnknown));
-        long refusedBefore = leader.Node!.RefusedWrites;
+        long rejectedBefore = leader.Node!.RefusedWrites;
         (TimeSpan start, long term, long committed) = (world.Queue.Now, world.HighestTerm(), world.States.LastIndex);
         foreach (SimulatedNode node in asked)
         {
@@ -46,9 +46,9 @@ internal static class SettledClusterChecker
         world.Contents.RecordMax(Quantity.UnexplainedEntries, added);
         return added > OwnEntriesMax ? $"REST the log of a settled cluster has grown by {added} entries in {Timeouts} election timeouts" : "";
 
-        // A leader that refuses a forwarded write bars the sender's earlier ones too. If the refused write has overtaken one, that outcome is unknown (X4).
+        // A leader that rejects a forwarded write bars the sender's earlier ones too. If the rejected write has overtaken one, that outcome is unknown (X4).
         bool HasFailed(SimulatedNode node, int i) =>
-            node.OwnRequestsFailed - before[i].Failed > (leader.Node!.RefusedWrites > refusedBefore ? node.OwnWritesUnknown - before[i].Unknown : 0);
+            node.OwnRequestsFailed - before[i].Failed > (leader.Node!.RefusedWrites > rejectedBefore ? node.OwnWritesUnknown - before[i].Unknown : 0);
     }
 
     public static bool IsServing(SimulatedWorld world, SimulatedNode node, SimulatedNode leader) =>

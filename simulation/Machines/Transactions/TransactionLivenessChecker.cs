@@ -39,7 +39,7 @@ internal sealed class TransactionLivenessChecker(SimulatedWorld world, Transacti
                 ? $"LIVE the write lock stays held: {held.Coordinator.View.Lock.Holder}"
                 : null);
 
-    /// <summary>A write has no timeout while its replica works toward it. A node that gets no more entries never learns that an endless one is canceled.</summary>
+    /// <summary>A write has no timeout while its replica works on it. A node that gets no entries never learns that an endless one is canceled.</summary>
     private bool MayWaitForever(TransactionHost host) =>
         !host.Node.IsResponsiveAt(world.Queue.Now) || (host.Node.DatabaseThread?.EndlessIndex is not null && !Serving.Contains(host));
 
