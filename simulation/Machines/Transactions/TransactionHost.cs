@@ -150,6 +150,7 @@ internal sealed class TransactionHost : ILockPort
         After(Options.Lease / TicksPerLease, () =>
         {
             _isTickScheduled = false;
+            if (Node.Health.IsDiskFull) Workload.Disturbances++;
             Coordinator.Tick(Node.Now);
         });
     }

@@ -53,7 +53,7 @@ internal sealed class TransactionWorkload
 
     public TimeSpan ThinkTimeMax => _thinkTimeMax * (1 + (_lastId / OperationsPerSlowdown));
 
-    /// <summary>How often the cluster has failed a process: an entry was rejected or slow, or a replica stopped serving.</summary>
+    /// <summary>How often the cluster has failed a process: an entry was rejected or slow, a disk was full, or a replica stopped serving.</summary>
     public int Disturbances { get; set; }
 
     /// <summary>The applications of the processes that are running.</summary>
