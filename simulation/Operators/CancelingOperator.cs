@@ -20,14 +20,17 @@ internal sealed class CancelingOperator(SimulatedWorld world, RunPlan plan)
     private (long Index, int Decisions) _endless;
     private (long Id, int Decisions) _pending;
 
+    /// <summary>Returns whether a replica has stopped the command that is being canceled, so that its message advises a skip.</summary>
+    public static bool AwaitsSkip(MachineRecord record) =>
+        record.Halts.Values.Any(halt => halt.Fault is { Kind: HaltKind.Canceled } fault && fault.Index == record.Cancellation?.Index);
+
     /// <summary>Returns the admin command to send to the leader now, or null if there is none.</summary>
     public MachineControl? Decide(SimulatedNode leader, string name, MachineRecord record)
     {
         if (record.Cancellation is { } pending)
         {
             _pending = (pending.Id, _pending.Id == pending.Id ? _pending.Decisions + 1 : 0);
-            bool hasStopped = record.Halts.Values.Any(halt => halt.Fault is { Kind: HaltKind.Canceled } fault && fault.Index == pending.Index);
-            if (hasStopped && _pending.Decisions >= DecisionsBeforeSkip) return new MachineControl.Skip(name, pending.Index);
+            if (AwaitsSkip(record) && _pending.Decisions >= DecisionsBeforeSkip) return new MachineControl.Skip(name, pending.Index);
         }
 
         SimulatedNode[] nodes = Array.FindAll(world.Nodes.ToArray(), node => node is { Node: not null, HasForeignDirectory: false });

@@ -70,7 +70,7 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
                 && !Array.Exists(members, other => ReplicaOn(other)!.MayOffer && IsLinked(node, other)));
 
         // An adoption would end a pending cancellation, so the command would run again instead of being skipped.
-        _needsAdoptionSince = isHelpless && record.Cancellation is null ? _needsAdoptionSince ?? now : null;
+        _needsAdoptionSince = isHelpless && !CancelingOperator.AwaitsSkip(record) ? _needsAdoptionSince ?? now : null;
         if (now - _needsAdoptionSince > 6 * _pause && members.Length > 0)
         {
             (_needsAdoptionSince, HasOverruled) = (null, true);
